@@ -4,7 +4,7 @@ import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from '
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
 import { instanceReport } from '../agent/instance-report-fixture.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
 import { ROOT } from './lvsctl-runner.ts';
@@ -206,6 +206,22 @@ setInterval(() => { if (existsSync('${now}')) throw new Error('injected crash');
     await terminal.press('q');
     await expectTerminalRestored(0);
   });
+
+  it.runIf(inject('soak'))(
+    'makes two failed logins on each director in a minute with a wrong key',
+    { timeout: 180_000 },
+    async () => {
+      const inventory = join(lb1.agent.folder, 'wrong-key.yaml');
+      writeFileSync(inventory, readFileSync(files.split(' ').at(-1), 'utf8').replaceAll('/id,', '/host,'));
+      const countFailures = () => both.map(({ ssh }) => ssh.readLog().match(/authenticating user/g)?.length ?? 0);
+      await terminal.run(
+        `timeout --foreground 60 ${resolve(ROOT, 'bin/lvsctl')} top ${files.replace(/\S+$/, inventory)}; echo exited with $?`,
+      );
+      await expectScreen(/was rejected/);
+      await expectScreen(/exited with 124/);
+      expect(countFailures()).toEqual([2, 2]);
+    },
+  );
 
   it('remembers the view and filter, supports screen readers, and requires a terminal', async () => {
     await start();

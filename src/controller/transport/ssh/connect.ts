@@ -9,6 +9,7 @@ import { launch } from './launch-program.ts';
 import type { Keyring, Login } from './login.ts';
 import { createHostLookups, createSettingsFailure, type HostLookups } from './look-up-host.ts';
 import { createConnectionFailure, type DialResult, dialProxy, dialTcp } from './open-tcp-or-proxy.ts';
+import { getGatewayKey, isFromGateway, RejectedLogins } from './rejected-logins.ts';
 import { createProgramStream } from './remote-stdio-stream.ts';
 import { resolveHost } from './resolve-host.ts';
 import { createRootShell } from './root-shell.ts';
@@ -46,8 +47,9 @@ interface Transport {
   readonly prompts: SecretPrompts;
   readonly notify: (text: string) => void;
   readonly lookups: HostLookups;
-  /** The hosts to which only ssh(1) could log in. A later connection does not repeat the failed attempt. */
+  /** The hosts and jump hosts to which ssh2 could not log in. A later connection does not repeat that attempt. */
   readonly systemSshHosts: Set<string>;
+  readonly logins: RejectedLogins;
   readonly handshakes: Semaphore;
   readonly jumpLogins: Semaphore;
   /**
@@ -67,10 +69,12 @@ interface Bastion {
  * connections share the sessions to jump hosts.
  */
 export function createConnect(options: TransportOptions = {}): Connect {
+  const prompts = createSecretPrompts(options.askSecret);
   const transport: Transport = {
     keys: createHostKeyVerifier(),
     keyring: undefined,
-    prompts: createSecretPrompts(options.askSecret),
+    prompts,
+    logins: new RejectedLogins(() => prompts.wasOpenWithin(CONNECT_TIMEOUT_MS)),
     notify: options.notify ?? (() => {}),
     lookups: options.lookups ?? createHostLookups(readSshEnvironment()),
     systemSshHosts: new Set(),
@@ -83,7 +87,8 @@ export function createConnect(options: TransportOptions = {}): Connect {
     if (host.unusable) throw createSettingsFailure(host, host.unusable);
     try {
       const resolved = await prepareHost(transport, host, connectOptions.signal);
-      return createConnection(await openRoute(transport, resolved, connectOptions));
+      const open = () => openRoute(transport, resolved, connectOptions);
+      return createConnection(await transport.logins.guardLogin(resolved, open));
     } catch (error) {
       transport.lookups.forget();
       throw error;
@@ -115,7 +120,10 @@ function prepareHost(
     { signal, timeoutMs: CONNECT_TIMEOUT_MS, shouldExtend: () => true },
     (reason) => new ConnectionFailure({ host: host.name, target: host.address ?? host.name, phase: 'resolve', reason }),
     (resolve, reject) => {
-      prepare().then(resolve, reject);
+      prepare().then(
+        (own) => resolve({ ...own, guardBecome: (start) => transport.logins.guardBecome(own, start) }),
+        reject,
+      );
       return () => {};
     },
   );
@@ -123,30 +131,36 @@ function prepareHost(
 
 /** Logs in with ssh2. If the host or one of its jump hosts needs something that ssh2 lacks, ssh(1) takes the route. */
 async function openRoute(transport: Transport, host: ResolvedHost, options: ConnectOptions): Promise<SessionLease> {
-  if (!canUseSystemSsh(host)) return acquireSession(transport, host, options);
+  const { logins, systemSshHosts } = transport;
+  const openWithSsh2 = (): Promise<SessionLease> => {
+    const open = () => acquireSession(transport, host, options);
+    // ssh2 shares one session to the jump hosts, but each ProxyCommand logs in by itself.
+    return host.jumps.length > 0 ? open() : logins.guardGateway(host, open);
+  };
+  if (!canUseSystemSsh(host)) return openWithSsh2();
   const usesOpenMaster = await hasOpenMaster(host, transport.lookups.environment.variables);
   if (usesOpenMaster || (await routeNeedsSystemSsh(transport, host)))
     return openWithSystemSsh(transport, host, options, usesOpenMaster);
   try {
-    return await acquireSession(transport, host, options);
+    return await openWithSsh2();
   } catch (error) {
-    if (!isWorthSystemSsh(error)) throw error;
-    const lease = await openWithSystemSsh(transport, host, options, false).catch((second: unknown) => {
+    if (!isWorthSystemSsh(error) || logins.hasWorked(host)) throw error;
+    systemSshHosts.add((isFromGateway(host, error) && getGatewayKey(host)) || host.name);
+    return openWithSystemSsh(transport, host, options, false).catch((second: unknown) => {
       // If both logins are rejected, ssh2's failure says more: it lists the keys.
-      throw error.phase === 'auth' && second instanceof ConnectionFailure && second.phase === 'auth' ? error : second;
+      const isSame = second instanceof ConnectionFailure && second.phase === 'auth' && second.host === error.host;
+      throw error.phase === 'auth' && isSame ? error : second;
     });
-    transport.systemSshHosts.add(host.name);
-    return lease;
   }
 }
 
 async function routeNeedsSystemSsh({ systemSshHosts, keys, lookups }: Transport, host: ResolvedHost): Promise<boolean> {
-  if (systemSshHosts.has(host.name)) return true;
   for (const hop of [host, ...host.jumps]) {
     if (needsSystemSsh(hop, await keys.forHost(hop), await listAgentKeys(hop.agentSocket))) return true;
     if (hop !== host && (await hasOpenMaster(hop, lookups.environment.variables))) return true;
   }
-  return false;
+  // This comes last, because another host's login can fail in the meantime.
+  return systemSshHosts.has(host.name) || systemSshHosts.has(getGatewayKey(host) ?? host.name);
 }
 
 async function openWithSystemSsh(
@@ -162,7 +176,8 @@ async function openWithSystemSsh(
   const slots = host.jumps.length > 0 ? transport.jumpLogins : transport.handshakes;
   try {
     const limits = getLimits(transport, host, options);
-    const session = await slots.run(() => openSystemSession(host, settings, limits), options.signal);
+    const open = () => slots.run(() => openSystemSession(host, settings, limits), options.signal);
+    const session = await transport.logins.guardGateway(host, open);
     return { session, release: async () => {} };
   } catch (error) {
     throw toConnectionFailure(host, options, error);

@@ -91,6 +91,8 @@ export interface ResolvedHost extends HostConnection {
   readonly becomePassword: string | null;
   /** Why the password could not be read. It is reported only if sudo or doas asks for one. */
   readonly becomePasswordError?: string;
+  /** Wraps each start of a program that may send `becomePassword`, so that a rejected one is not sent again. */
+  readonly guardBecome?: <Result>(start: () => Promise<Result>) => Promise<Result>;
 }
 
 export interface SystemSsh {

@@ -1,5 +1,8 @@
 /** Types that describe why a connection failed. Messages, hints and exit codes are derived from this description. */
 
+/** What sshd sends instead of its version to an address that it refuses (OpenSSH 9.8, sshd.c). */
+export const NOT_ALLOWED_ANSWER = 'Not allowed at this time';
+
 export type ConnectionPhase = 'resolve' | 'connect' | 'hostkey' | 'auth' | 'become' | 'channel' | 'command' | 'lost';
 
 /**
@@ -10,7 +13,7 @@ export type FailureReason =
   | { readonly kind: 'other' }
   | { readonly kind: 'timeout'; readonly afterMs: number }
   | { readonly kind: 'aborted' }
-  | { readonly kind: 'refused' | 'no-route' | 'unknown-name' | 'not-ssh' | 'closed' }
+  | { readonly kind: 'refused' | 'no-route' | 'unknown-name' | 'not-ssh' | 'not-allowed' | 'closed' }
   | { readonly kind: 'proxy'; readonly command: string; readonly stderr: string }
   | { readonly kind: 'settings'; readonly why: string }
   | { readonly kind: 'algorithms' }

@@ -1,6 +1,6 @@
 /** Messages and hints for connection failures. */
 import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
-import type { FailureDetails, FailureReason } from './failure-details.ts';
+import { type FailureDetails, type FailureReason, NOT_ALLOWED_ANSWER } from './failure-details.ts';
 
 /** Formats the message for a connection failure, for example `lb1 (10.0.0.11:22): connection refused`. */
 export function formatFailureMessage(facts: FailureDetails): string {
@@ -43,6 +43,7 @@ const REASON_FORMATTERS: ReasonFormatters = {
   'unknown-name': () => 'cannot resolve the host name',
   'not-ssh': (_reason, { cause }) =>
     `the server did not send a valid SSH response${cause instanceof Error ? ` (${extractErrorCause(cause.message)})` : ''}`,
+  'not-allowed': () => `sshd refuses connections from this address at present ("${NOT_ALLOWED_ANSWER}")`,
   closed: (_reason, { phase }) =>
     phase === 'connect' ? 'the connection was closed before the SSH login finished' : 'the SSH connection was lost',
   'no-way': ({ through }) => `cannot connect from jump host ${through}`,
@@ -90,6 +91,8 @@ const TIMEOUT_HINTS: Partial<Record<FailureDetails['phase'], string>> = {
 
 const USE_OPENSSH_HINT = 'This needs the ssh command of OpenSSH: install it, and do not set `transport: ssh2`.';
 
+const NOT_REPEATED = 'Then start lvsctl again, because it does not keep trying.';
+
 const GIVE_PASSWORD = 'use -K, or set ssh.become_password in the topology or ansible_become_password in the inventory';
 
 function formatCause(facts: FailureDetails): string {
@@ -118,7 +121,7 @@ export function getFailureHints({ host, phase, reason, become }: FailureDetails)
       ];
     case 'auth-refused':
       return [
-        `Add your public key to ${reason.user}'s authorized_keys on ${host}, or set ssh.identity to a different key.`,
+        `Add your public key to ${reason.user}'s authorized_keys on ${host}, or set ssh.identity to a different key. ${NOT_REPEATED}`,
         'To see which key files are missing and whether a certificate has expired, run ssh with -v.',
       ];
     case 'key-unusable':
@@ -136,6 +139,10 @@ export function getFailureHints({ host, phase, reason, become }: FailureDetails)
     case 'unknown-name':
     case 'not-ssh':
       return ['Check the address and port, and that sshd is running on the host.'];
+    case 'not-allowed':
+      return [
+        'sshd does this for up to 10 minutes after failed logins (PerSourcePenalties), or while too many logins are open (MaxStartups). Correct the user name and the key, and wait.',
+      ];
     case 'timeout':
       return [
         TIMEOUT_HINTS[phase] ??
@@ -148,7 +155,7 @@ export function getFailureHints({ host, phase, reason, become }: FailureDetails)
     case 'no-way':
       return [`Check the address, and that ${reason.through} allows TCP forwarding to it.`];
     case 'become-password-refused':
-      return ['Correct the password from -K, ssh.become_password or ansible_become_password.'];
+      return [`Correct the password from -K, ssh.become_password or ansible_become_password. ${NOT_REPEATED}`];
     case 'become-forbidden':
     case 'become-missing':
       return ['Set up sudo or doas for this user on the host, or log in as root (ansible_user: root).'];

@@ -49,7 +49,9 @@ export async function launch(
   options: LaunchOptions,
 ): Promise<LaunchedProgram> {
   const token = randomBytes(8).toString('hex');
-  return start(session, buildBecomeCommand(session.host, argv, token, options.asRoot), token, undefined, options);
+  const { host } = session;
+  const run = () => start(session, buildBecomeCommand(host, argv, token, options.asRoot), token, undefined, options);
+  return options.asRoot && host.becomePassword !== null && host.guardBecome ? host.guardBecome(run) : run();
 }
 
 /**

@@ -3,6 +3,7 @@ import type { Duplex, Readable } from 'node:stream';
 import ssh2, { type Client, type ClientChannel } from 'ssh2';
 import type { ResolvedHost } from './connection.ts';
 import type { ConnectionFailure } from './connection-failure.ts';
+import { NOT_ALLOWED_ANSWER } from './failure-details.ts';
 import { HOST_KEY_PHASE, type HostKeyCheck } from './host-keys.ts';
 import { KEEPALIVE_INTERVAL_MS, watchForDeadConnection } from './keepalive.ts';
 import type { Login } from './login.ts';
@@ -72,6 +73,7 @@ function handshake(
 ): Promise<void> {
   let hostKeyFailure: ConnectionFailure | undefined;
   let handshakeDone = false;
+  let isNotAllowed = false;
   return waitFor<void>(
     limits,
     (reason) => hostKeyFailure ?? createConnectionFailure(host, 'connect', reason),
@@ -82,7 +84,8 @@ function handshake(
       const onError = (error: Error & { level?: string }): void => {
         // After an error of the SSH agent, ssh2 continues with the next key.
         if (error.level === 'agent') return;
-        reject(hostKeyFailure ?? classifyHandshakeError(host, error, login, handshakeDone, getProxyStderr()));
+        if (isNotAllowed) reject(createConnectionFailure(host, 'connect', { kind: 'not-allowed' }, error));
+        else reject(hostKeyFailure ?? classifyHandshakeError(host, error, login, handshakeDone, getProxyStderr()));
       };
       const onClose = (): void => onError(createClosedError(null));
       client.once('ready', resolve).on('error', onError).once('close', onClose);
@@ -104,6 +107,9 @@ function handshake(
         // Disable the timeout of ssh2. waitFor enforces the timeout instead, so that the error message is consistent.
         readyTimeout: 0,
         ...KEEPALIVE,
+      });
+      stream.prependOnceListener('data', (first: Buffer) => {
+        isNotAllowed = String(first).startsWith(NOT_ALLOWED_ANSWER);
       });
       return () => client.off('error', onError).off('close', onClose).off('ready', resolve);
     },

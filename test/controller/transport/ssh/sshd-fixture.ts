@@ -13,6 +13,7 @@ export interface Sshd {
   readonly host: ResolvedHost;
   /** The public host key in known_hosts format, without a host name. */
   readonly hostKey: string;
+  readLog(): string;
   stop(): Promise<void>;
 }
 
@@ -73,7 +74,7 @@ export async function startSshd(options: SshdOptions = {}): Promise<Sshd> {
     become: 'none',
     becomePassword: null,
   };
-  return { port, folder, host, hostKey, stop: () => stop(child, folder) };
+  return { port, folder, host, hostKey, readLog: () => log.join(''), stop: () => stop(child, folder) };
 }
 
 export function keygen(file: string, type: string, passphrase = ''): void {
