@@ -7,6 +7,8 @@ import { assignVariables, parseFailure } from './write-file.ts';
 
 export const PACKAGE_STATES = ['present', 'installed', 'latest', 'absent', 'removed'] as const;
 
+export const DEFAULT_LOCK_TIMEOUT_SECONDS = 60;
+
 export interface PackageRequest {
   /** The programs to look for. The first one that the host has is used. */
   readonly managers: readonly string[];
@@ -25,6 +27,10 @@ export interface PackageRequest {
   readonly autoclean?: boolean;
   /** Options for every call of apt-get, dnf or yum that installs, upgrades or removes packages. */
   readonly options?: readonly string[];
+  /** Options of dnf or yum that select updates, such as `--security`. dnf5 rejects them for `makecache`. */
+  readonly filters?: readonly string[];
+  /** How long apt waits for another program that updates or installs packages. */
+  readonly lockTimeoutSeconds?: number;
 }
 
 /** Returns the script, or an error message. */
@@ -36,6 +42,9 @@ export function buildPackageScript(request: PackageRequest): ShellText | string 
   if (everything !== undefined && (everything !== '*' || state !== 'latest' || names.length > 1))
     return `the name '${everything}' matches every package; to upgrade a host, use name: '*' alone with state: latest`;
   if (names.includes('')) return 'a package name is empty';
+  // Older versions of dnf5 do not accept `--` before the names.
+  const option = names.find((name) => name.startsWith('-'));
+  if (option !== undefined) return `'${option}' is not a package name, because it starts with -`;
   return joinShellLines(
     assignVariables({
       managers: request.managers.join(' '),
@@ -47,8 +56,11 @@ export function buildPackageScript(request: PackageRequest): ShellText | string 
       purge: request.purge,
       autoremove: request.autoremove,
       autoclean: request.autoclean,
+      lock_timeout: request.lockTimeoutSeconds ?? DEFAULT_LOCK_TIMEOUT_SECONDS,
     }),
-    sh`with_options() { lvs_program=$1; shift; "$lvs_program" ${request.options ?? []} "$@"; }`,
+    // dnf5 accepts some options only after the command.
+    sh`with_options() { lvs_verb=$1; shift; "$lvs_manager" "$lvs_verb" ${request.options ?? []} "$@"; }`,
+    sh`with_filters() { lvs_verb=$1; shift; with_options "$lvs_verb" ${request.filters ?? []} "$@"; }`,
     sh`set -- ${everything === undefined ? names : []}`,
     SCRIPT,
   );
@@ -89,8 +101,10 @@ list_installed() {
 }
 # Without Pattern-Only, apt-get reads an unknown name that has a dot as a regular expression.
 apt() {
-  with_options apt-get -q -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \\
-    -o APT::Cmd::Pattern-Only=true "$@"
+  lvs_verb=$1
+  shift
+  with_options "$lvs_verb" -q -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \\
+    -o APT::Cmd::Pattern-Only=true -o "DPkg::Lock::Timeout=$lock_timeout" "$@"
 }
 # manage VERB [ARGUMENT...]: runs the package manager; in check mode, reports whether it would change anything
 manage() {
@@ -100,18 +114,18 @@ manage() {
       zypper) zypper -n "$@" ;;
       apk) apk "$@" ;;
       pacman) pacman --noconfirm "$@" ;;
-      *) with_options "$lvs_manager" -y "$@" ;;
+      *) with_filters "$@" -y ;;
     esac >&2 || fail "$lvs_manager $* failed"
     return 0
   fi
   case $lvs_manager:$1 in
     apt-get:*)
       # An unknown package may come with the package lists or a repository that check mode did not add.
-      lvs_plan=$(apt -s "$@" 2>&1) || { [ "$1" = install ] && lvs_plan='Inst '; } || fail "apt-get $* would fail"
+      lvs_plan=$(lvs_verb=$1; shift; apt "$lvs_verb" -s "$@" 2>&1) || { [ "$1" = install ] && lvs_plan='Inst '; } || fail "apt-get $* would fail"
       printf '%s\\n' "$lvs_plan" | grep -q '^\\(Inst\\|Remv\\|Purg\\) ' ;;
     dnf:upgrade | yum:upgrade)
       shift
-      with_options "$lvs_manager" check-update "$@" >&2
+      with_filters check-update "$@" >&2
       case $? in 0) false ;; 100) ;; *) fail "$lvs_manager check-update failed" ;; esac ;;
     zypper:update) zypper -n list-updates | grep -q '^v ' ;;
     apk:upgrade) apk -s upgrade | grep -q Upgrading ;;
@@ -131,6 +145,7 @@ install_packages() {
   case $lvs_manager in
     apk) manage add -u -- "$@" ;;
     pacman) manage -S -- "$@" ;;
+    dnf | yum) manage install "$@" ;;
     *) manage install -- "$@" ;;
   esac
 }
@@ -138,6 +153,7 @@ remove_packages() {
   case $lvs_manager in
     apk) manage del -- "$@" ;;
     pacman) manage -R -- "$@" ;;
+    dnf | yum) manage remove "$@" ;;
     *) manage remove -- "$@" ;;
   esac
 }
@@ -165,13 +181,30 @@ needs_install() {
 read_lists_time() {
   stat -c %Y /var/lib/apt/periodic/update-success-stamp 2>/dev/null || stat -c %Y /var/lib/apt/lists 2>/dev/null || echo 0
 }
+# By default, apt-get only warns about an unreachable mirror. It never waits for the lock of the lists.
+refresh_apt() {
+  lvs_end=$(($(date +%s) + lock_timeout))
+  while :; do
+    lvs_output=$(apt-get -q -o APT::Update::Error-Mode=any -o Acquire::Retries=3 update 2>&1)
+    lvs_code=$?
+    case $lvs_output in *'Could not get lock'*) ;; *) break ;; esac
+    [ "$lock_timeout" -lt 0 ] || [ "$(date +%s)" -lt "$lvs_end" ] || break
+    sleep 1
+  done
+  printf '%s\\n' "$lvs_output"
+  # apt before 2.1.16 ignores Error-Mode.
+  case $lvs_code:$lvs_output in 0:*'W: Failed to fetch'*) ;; 0:*) return 0 ;; esac
+  # The failed update must not make the lists look fresh to the next run.
+  [ "$cache_valid" = 0 ] || touch -c -d "@$lvs_time" /var/lib/apt/periodic/update-success-stamp /var/lib/apt/lists
+  return 1
+}
 refresh() {
   case $lvs_manager in
-    apt-get) apt-get -q update ;;
+    apt-get) refresh_apt ;;
     zypper) zypper -n refresh ;;
     apk) apk update ;;
     pacman) pacman --noconfirm -Sy ;;
-    *) "$lvs_manager" clean expire-cache && with_options "$lvs_manager" -y makecache ;;
+    *) "$lvs_manager" clean expire-cache && with_options makecache -y ;;
   esac
 }
 
@@ -193,7 +226,7 @@ else
   case $state:$lvs_manager in
     absent:*) run_selected may_be_installed remove_packages "$@" ;;
     latest:dnf | latest:yum)
-      run_selected is_installed 'manage upgrade --' "$@"
+      run_selected is_installed 'manage upgrade' "$@"
       [ "$only_upgrade" = 1 ] || run_selected is_missing install_packages "$@" ;;
     *) run_selected needs_install install_packages "$@" ;;
   esac

@@ -1,6 +1,11 @@
 /** The `apt` module installs, upgrades or removes packages with apt-get. It keeps changed configuration files. */
 import { defineHostModule } from '../definition/module.ts';
-import { buildPackageScript, PACKAGE_STATES, toPackageResult } from '../host-scripts/manage-packages.ts';
+import {
+  buildPackageScript,
+  DEFAULT_LOCK_TIMEOUT_SECONDS,
+  PACKAGE_STATES,
+  toPackageResult,
+} from '../host-scripts/manage-packages.ts';
 
 const ACTIONS = ['name', 'upgrade', 'update_cache', 'cache_valid_time', 'autoremove', 'autoclean'];
 const UPGRADES = { no: undefined, yes: 'safe', safe: 'safe', full: 'dist', dist: 'dist' } as const;
@@ -24,8 +29,8 @@ export const apt = defineHostModule({
     autoclean: { type: 'bool', default: false },
     /** Has no effect, because lvsctl always uses apt-get. */
     force_apt_get: { type: 'bool', default: false },
-    /** The number of seconds to wait for another program that installs packages. */
-    lock_timeout: { type: 'int', default: 60 },
+    /** The number of seconds to wait for another program that installs packages or updates the package lists. */
+    lock_timeout: { type: 'int', default: DEFAULT_LOCK_TIMEOUT_SECONDS },
   },
   conflict(written) {
     if (written.has('name') && written.has('upgrade')) return 'accepts name or upgrade, but not both';
@@ -33,7 +38,6 @@ export const apt = defineHostModule({
   },
   step({ name = [], state, upgrade, install_recommends, default_release, purge, autoremove, ...args }) {
     const options = [
-      ['-o', `DPkg::Lock::Timeout=${args.lock_timeout}`],
       install_recommends === undefined ? [] : ['-o', `APT::Install-Recommends=${install_recommends}`],
       default_release === undefined ? [] : ['-o', `APT::Default-Release=${default_release}`],
       purge ? ['-o', 'APT::Get::Purge=true'] : [],
@@ -52,6 +56,7 @@ export const apt = defineHostModule({
       autoremove,
       autoclean: args.autoclean,
       options: options.flat(),
+      lockTimeoutSeconds: args.lock_timeout,
     });
   },
   result: toPackageResult,

@@ -30,7 +30,6 @@ function defineRpmModule(program: string, fallback: string): Module {
       const isLatest = state === 'latest';
       if (autoremove && state !== 'absent' && state !== 'removed') return 'autoremove requires state: absent';
       const options = [
-        (['security', 'bugfix'] as const).filter((kind) => isLatest && args[kind]).map((kind) => `--${kind}`),
         (['disablerepo', 'enablerepo', 'exclude'] as const).flatMap((key) =>
           args[key].map((item) => `--${key}=${item}`),
         ),
@@ -45,6 +44,7 @@ function defineRpmModule(program: string, fallback: string): Module {
         onlyUpgrade: isLatest && args.update_only,
         autoremove,
         options: options.flat(),
+        filters: (['security', 'bugfix'] as const).filter((kind) => isLatest && args[kind]).map((kind) => `--${kind}`),
       });
     },
     result: toPackageResult,

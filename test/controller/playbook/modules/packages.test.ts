@@ -1,9 +1,11 @@
 /** Tests package, apt, dnf and yum with stand-in package managers, and with the real apt-get in check mode. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../transport/ssh/sshd-fixture.ts';
 import { play } from '../local-hosts.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lvsctl-packages-'));
@@ -60,21 +62,21 @@ describe('with a stand-in package manager', () => {
     ['pacman', `package: ${EVERYTHING}`, ['-Su']],
     ['apt-get', `apt: ${EVERYTHING}`, ['upgrade --with-new-pkgs']],
     ['apt-get', 'apt: { update_cache: true, upgrade: dist }', ['update', 'dist-upgrade']],
-    ['apt-get', 'apt: { upgrade: yes, autoremove: true }', ['APT::Get::AutomaticRemove=true upgrade --with-new-pkgs']],
+    ['apt-get', 'apt: { upgrade: yes, autoremove: true }', ['upgrade APT::Get::AutomaticRemove=true --with-new-pkgs']],
     ['apt-get', 'apt: upgrade=full', ['dist-upgrade']],
-    ['apt-get', 'apt: { name: [old, new], install_recommends: no }', ['APT::Install-Recommends=false install -- new']],
+    ['apt-get', 'apt: { name: [old, new], install_recommends: no }', ['install APT::Install-Recommends=false -- new']],
     ['apt-get', 'apt: { name: [old, new], state: latest, only_upgrade: true }', ['install -- old']],
     ['apt-get', "apt: { name: [old=1, old=2, 'php*'] }", ['install -- old=2 php*']],
-    ['apt-get', 'apt: { pkg: [old, new], state: absent, purge: true }', ['APT::Get::Purge=true remove -- old']],
-    ['apt-get', 'apt: { autoremove: true }', ['APT::Get::AutomaticRemove=true autoremove']],
+    ['apt-get', 'apt: { pkg: [old, new], state: absent, purge: true }', ['remove APT::Get::Purge=true -- old']],
+    ['apt-get', 'apt: { autoremove: true }', ['autoremove APT::Get::AutomaticRemove=true']],
     [
       'dnf',
-      "dnf: { name: '*', state: latest, security: true, exclude: kernel* }",
-      ['--security --exclude=kernel* upgrade'],
+      "dnf: { name: '*', state: latest, security: true, exclude: kernel*, update_cache: true }",
+      ['clean expire-cache', 'makecache --exclude=kernel*', 'upgrade --exclude=kernel* --security'],
     ],
-    ['dnf', 'dnf: { name: [old, new], state: latest }', ['upgrade -- old', 'install -- new']],
-    ['dnf', 'yum: { name: [old, new], state: latest, update_only: true }', ['upgrade -- old']],
-    ['yum', "yum: { name: [old, new, '@web'], state: removed }", ['remove -- old @web']],
+    ['dnf', 'dnf: { name: [old, new], state: latest }', ['upgrade old', 'install new']],
+    ['dnf', 'yum: { name: [old, new], state: latest, update_only: true }', ['upgrade old']],
+    ['yum', "yum: { name: [old, new, '@web'], state: removed }", ['remove old @web']],
   ])('%s runs for %s', async (manager, task, calls) => {
     expect(await runTask(manager, task)).toEqual({
       status: 'changed',
@@ -101,6 +103,7 @@ describe('with a stand-in package manager', () => {
     ['dnf', "dnf: { name: '*', state: absent }", 'matches every package'],
     ['dnf', "dnf: { name: ['*', new], state: latest }", 'matches every package'],
     ['dnf', "package: { name: '**', state: latest }", 'matches every package'],
+    ['dnf', 'dnf: { name: [new, --allowerasing] }', 'not a package name'],
     ['dnf', 'apt: { upgrade: dist }', 'looked for apt-get'],
   ])('does not run %s for %s', async (manager, task, message) => {
     expect(await runTask(manager, task)).toEqual({
@@ -116,11 +119,7 @@ describe('with a stand-in package manager', () => {
   });
 });
 
-it.runIf(existsSync('/usr/bin/apt-get')).each([
-  [`package: ${EVERYTHING}`, 'ok', 'installed 1'],
-  [`package: ${EVERYTHING}`, 'changed', 'installed 0'],
-  ['apt: { upgrade: dist, autoremove: true, purge: true }', 'changed', 'installed 0'],
-])('the real apt-get simulates %s as %s if version %s', async (task, status, installed) => {
+function createAptHost(installed = 'installed 1') {
   // The repository has version 1 of the installed package, and a second package that must stay uninstalled.
   const folder = mkdtempSync(join(root, 'apt-'));
   const entry = (name: string, version: string) => `Package: ${name}\nVersion: ${version}\nArchitecture: all\n`;
@@ -136,8 +135,46 @@ it.runIf(existsSync('/usr/bin/apt-get')).each([
     `Dir::State "${folder}"; Dir::State::status "${folder}/status"; Dir::Cache "${folder}"; Dir::Etc "${folder}"; Dir::Log "${folder}";\n`,
   );
   const environment = { APT_CONFIG: join(folder, 'apt.conf') };
+  return { folder, environment };
+}
+
+it.runIf(existsSync('/usr/bin/apt-get')).each([
+  [`package: ${EVERYTHING}`, 'ok', 'installed 1'],
+  [`package: ${EVERYTHING}`, 'changed', 'installed 0'],
+  ['apt: { upgrade: dist, autoremove: true, purge: true }', 'changed', 'installed 0'],
+])('the real apt-get simulates %s as %s if version %s', async (task, status, installed) => {
+  const { environment } = createAptHost(installed);
   execFileSync('apt-get', ['-q', 'update'], { env: { ...process.env, ...environment }, stdio: 'pipe' });
   const text = `- { hosts: all, environment: ${JSON.stringify(environment)}, tasks: [${task}] }`;
   const { results, hosts } = await play(text, { check: true });
   expect(results[0]?.split(' ').at(-1), String(hosts[0]?.failure)).toBe(status);
+});
+
+describe.runIf(existsSync('/usr/bin/apt-get'))('the real apt-get update', () => {
+  async function update(environment, task: string) {
+    const { hosts } = await play(`- { hosts: all, environment: ${JSON.stringify(environment)}, tasks: [${task}] }`);
+    return hosts[0]?.failure;
+  }
+
+  it('fails the task if a mirror is down', async () => {
+    const { folder, environment } = createAptHost();
+    writeFileSync(join(folder, 'sources.list'), `deb http://127.0.0.1:${await freePort()}/ ./\n`);
+    writeFileSync(join(folder, 'apt.conf'), 'Acquire::Retries::Delay "false"; Acquire::http::Proxy "DIRECT";\n', {
+      flag: 'a',
+    });
+    expect(await update(environment, 'apt: { update_cache: true }')).toContain('cannot update the package lists');
+  });
+
+  it('waits for the lock of the lists until lock_timeout, also in the module package', async () => {
+    const { folder, environment } = createAptHost();
+    const hold =
+      'import fcntl, sys; f = open(sys.argv[1], "w"); fcntl.lockf(f, fcntl.LOCK_EX); print(flush=True); input()';
+    const holder = spawn('python3', ['-c', hold, join(folder, 'lists/lock')]);
+    onTestFinished(() => void holder.kill());
+    await once(holder.stdout, 'data');
+    const patient = update(environment, 'package: { name: [], update_cache: true }');
+    expect(await update(environment, 'apt: { update_cache: true, lock_timeout: 2 }')).toContain('cannot update');
+    holder.kill();
+    expect(await patient).toBeNull();
+  });
 });
