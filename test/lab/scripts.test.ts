@@ -87,6 +87,17 @@ describe('before the agent is installed', () => {
     expect(await onDirector("systemctl list-units --all --no-legend 'run-*.service'")).toBe('');
   });
 
+  it('a trial leaves out the settings that systemd does not know, and keeps the rest of the sandbox', async () => {
+    const command = { name: 'own', run: toShellCommand('touch /etc/trial'), timeoutMs: 10_000, ...ROOT };
+    const { text } = buildTrialStep(command, freshFacts());
+    const ofNewerSystemd = text.replace(/ProtectClock|ProtectHostname|LockPersonality/g, '$&Later');
+    expect(ofNewerSystemd).not.toBe(text);
+    expect(parseTrialResult(command, { stdout: await onDirector(ofNewerSystemd) })).toMatchObject({
+      outcome: 'failed',
+      problem: expect.stringContaining('Read-only file system'),
+    });
+  });
+
   it('apply names each missing user, group and program, and stops for an unsafe script', async () => {
     await onDirector('install -m 755 -o ops /bin/true /usr/local/bin/owned-by-ops');
     const { exitCode, output } = await runWith('apply', {

@@ -55,6 +55,21 @@ timeout -k 1 "$0" env -i HOME="$HOME" USER="$USER" LOGNAME="$USER" "$@" </dev/nu
 echo "${RESULT_MARK} $?"
 tail -c 400 <&4`;
 
+/**
+ * Runs systemd-run, and leaves out each setting that it does not know. An older systemd, such as that of RHEL 8, ignores
+ * such a setting in the agent's unit file, but rejects it here.
+ */
+const START_UNIT = `lvs_start_unit() {
+  lvs_output=$(systemd-run --quiet --wait --pipe --collect "$@" 2>&1)
+  lvs_count=$#
+  for lvs_word; do
+    shift
+    case $lvs_word in --property=*) case $lvs_output in "Unknown assignment"*" \${lvs_word#*=}"*) continue ;; esac ;; esac
+    set -- "$@" "$lvs_word"
+  done
+  if [ $# = "$lvs_count" ]; then printf '%s\\n' "$lvs_output"; else lvs_start_unit "$@"; fi
+}`;
+
 function renderTrial(script: TrialCommand, facts: HostFacts): string {
   // The trial runs as `nobody` until `lvsctl apply` has created the default user. Neither user owns any files.
   const exists = (name: string): boolean => name !== SCRIPT_USER || facts.system.scriptUser;
@@ -72,7 +87,7 @@ function renderTrial(script: TrialCommand, facts: HostFacts): string {
     // systemd expands variables in a command line.
     ...command.map((word) => word.replaceAll('$', () => '$$')),
   ];
-  return `systemd-run --quiet --wait --pipe --collect ${words.map(quote).join(' ')} 2>&1 | cat\n:`;
+  return `${START_UNIT}\nlvs_start_unit ${words.map(quote).join(' ')}\n:`;
 }
 
 function listTrialSandbox({ user }: TrialCommand, { sysctls }: HostFacts): string[] {
