@@ -7,7 +7,7 @@ import { createHmac } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, resolve } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, inject, it, vi } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { KEY as EXCHANGE_KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
 import { address, configuration, instance, instance6 } from '../agent/vrrp/protocol/config-fixtures.ts';
@@ -158,6 +158,36 @@ describe('an intruder on the segment', () => {
       () => (b.instance()?.dropped['hmac-replayed'] ?? 0) >= recorded.length * 3,
     );
     expect([b.transitions.length, b.instance()?.state]).toEqual([before, 'MASTER']);
+  });
+});
+
+describe.runIf(inject('soak'))('advertisements with an old timestamp', { timeout: 90_000 }, () => {
+  it.each([
+    ['IPv4', {}],
+    ['IPv6', instance6()],
+  ])('%s: hold back a BACKUP while their sender has the VIP, but not as a replay', async (_name, overrides) => {
+    const config = configuration([instance({ ...overrides, advertIntervalMs: 500, ...hmac(KEY, 5) })]);
+    const a = await new VrrpAgent(lan, 'a', config).start().connect();
+    await a.waitForState('MASTER');
+    const anHourAhead = join(lan.dir, 'an-hour-ahead.cjs');
+    writeFileSync(anHourAhead, 'const { now } = Date; Date.now = () => now() + 3_600_000;');
+    vi.stubEnv('NODE_OPTIONS', `--require ${anHourAhead}`);
+    const b = await new VrrpAgent(lan, 'b', config).start().connect();
+    const countStale = () => b.instance()?.dropped['hmac-stale'] ?? 0;
+    await expect.poll(countStale, { timeout: 60_000 }).toBeGreaterThan(50);
+    expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
+
+    await b.signal('SIGKILL');
+    await a.signal('SIGKILL');
+    const recorded = [...capture.frames];
+    await b.start().connect();
+    vi.unstubAllEnvs();
+    while (recorded.length > 0 && b.instance()?.state !== 'MASTER') {
+      const seenMs = performance.now();
+      send(recorded.splice(0, 1));
+      await waitUntil('half a second has passed', () => performance.now() > seenMs + 500);
+    }
+    expect([b.instance()?.state, recorded.length > 0, countStale() > 15]).toEqual(['MASTER', true, true]);
   });
 });
 

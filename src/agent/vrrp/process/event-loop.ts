@@ -19,6 +19,7 @@ import type { KeyRotations } from '../protocol/key-rotation.ts';
 import { listAllVips, resolveSetups } from '../protocol/resolve-setups.ts';
 import { hasStopped, newRouter, nextDeadlineMs, stepRouter } from '../protocol/router.ts';
 import type { Router, RouterEvent } from '../protocol/router-state.ts';
+import { listStaleMasterLinks } from '../protocol/stale-master.ts';
 import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { findInheritedAddresses } from '../protocol/vips-found-at-startup.ts';
 import { AhAuthenticator } from './ah-authenticator.ts';
@@ -324,7 +325,7 @@ export class VrrpLoop {
     this.#interfaces.bringDownInactive(router);
     this.#masterRecords.saveRoles(before, router);
     if (before.probing !== router.probing || before.addedVips !== router.addedVips)
-      this.#prober.retainListeners(listProbedLinks(router));
+      this.#prober.retainListeners([...listProbedLinks(router), ...listStaleMasterLinks(router)]);
     this.#observer?.step(event, effects, nowMs, router);
   }
 

@@ -28,7 +28,7 @@ export function toInterfaceStates(
 ): Record<string, InterfaceState> {
   return Object.fromEntries([
     ...Object.entries(problems).map(([name, problem]) => [name, { up: false, addresses: [], problem }]),
-    ...links.map(({ name, index, up, running }) => [
+    ...links.map(({ name, index, up, running, mac }) => [
       name,
       {
         up: up && running,
@@ -36,6 +36,7 @@ export function toInterfaceStates(
           .filter((address) => address.ifindex === index && isUsable(address))
           .map(({ address }) => address),
         ...(problems[name] === undefined ? {} : { problem: problems[name] }),
+        ...(mac === '' && { hasNoMac: true }),
       },
     ]),
   ]);

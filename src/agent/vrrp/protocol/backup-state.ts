@@ -136,8 +136,8 @@ export function onBackupPriorityChange(instance: Instance, { priority }: EventOf
 
 /**
  * Postpones the takeover by a BACKUP. Extension: advertisements can be signed and timestamped, and are dropped if the
- * sender's clock is wrong. A valid signature still proves that the MASTER is alive, so taking over would create a
- * second MASTER.
+ * sender's clock is wrong. Their sender is probably a live MASTER, so taking over would create a second one.
+ * stale-master.ts limits the wait.
  */
 export function postponeTakeover(instance: Instance, nowMs: number): Instance {
   const waitsUntilMs = Math.max(instance.masterDownAtMs ?? 0, nowMs + getMasterDownMs(instance));

@@ -55,6 +55,8 @@ export interface InstanceSetup {
   readonly dontTrackPrimary?: true;
   readonly transport: 'unicast' | 'multicast';
   readonly group: Address;
+  /** Set if the MASTER may not answer ARP for the first VIP, because a peer or that VIP is on another subnet. */
+  readonly isRouted?: true;
   /**
    * The other routers of this virtual router. With unicast, these are the destinations and the only accepted sources.
    */

@@ -59,6 +59,7 @@ function resolveInstanceSetup(
     instance;
   const others = instance.speakers.filter(({ director }) => director !== speaker.director);
   const managed = others.flatMap(({ source }) => source ?? []);
+  const peers = [...managed, ...instance.foreignPeers];
   const virtualMac = resolveVirtualMac(instance);
   const addresses = [...instance.vips, ...instance.extraVips].map((vip) => resolveVip(vip, own, speaker.interface));
   return {
@@ -76,7 +77,8 @@ function resolveInstanceSetup(
     ...(instance.dontTrackPrimary && { dontTrackPrimary: true }),
     transport,
     group: instance.multicastGroup,
-    peers: [...managed, ...instance.foreignPeers],
+    ...(isRouted(instance, speaker.interface, peers, addresses, own) && { isRouted: true }),
+    peers,
     managed,
     unnamed: others.length - managed.length,
     neighbours: listNeighbourAddresses(config, instance, speaker),
@@ -96,6 +98,22 @@ function resolveInstanceSetup(
     ...(config.services.length > 0 ? { needsTable: true } : {}),
     syncGroup: config.syncGroups.find(({ members }) => members.includes(name))?.name ?? null,
   };
+}
+
+/** Multicast shows that the interface is on a real segment. Cloud networks, which use unicast, may route the VIP. */
+function isRouted(
+  { transport }: InstanceConfig,
+  device: string,
+  peers: readonly Address[],
+  [vip]: readonly VirtualAddress[],
+  own: readonly HostAddress[],
+): boolean {
+  const isOnLink = (address: Address, on: string): boolean =>
+    own.some((host) => host.interface === on && isInNetwork(address, host.address, host.prefixLength));
+  if (vip === undefined || (transport === 'multicast' && vip.interface === device)) return false;
+  return (
+    !isOnLink(vip.address, vip.interface) || (transport === 'unicast' && !peers.every((peer) => isOnLink(peer, device)))
+  );
 }
 
 function listNeighbourAddresses(

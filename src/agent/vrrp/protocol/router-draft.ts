@@ -8,7 +8,7 @@ import { type Renames, withRenamedKeys } from '../../../model/config/renamed-ins
 import { formatConflictFaults } from './address-conflicts.ts';
 import { evaluateTrackers, waitForTable } from './evaluate-trackers.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
-import type { AddedVips, Probing, Router, RouterStep } from './router-state.ts';
+import type { AddedVips, Probing, Router, RouterStep, StaleMaster } from './router-state.ts';
 import { step } from './state-machine.ts';
 import { applyHolds, type Hold } from './takeover-hold.ts';
 import type { Eligibility, TrackedState } from './tracked-state.ts';
@@ -35,6 +35,7 @@ export class RouterDraft {
   /** Duplicate address detection state, by instance name. */
   probing: Readonly<Record<string, Probing>>;
   addedVips: Readonly<Record<string, AddedVips>>;
+  staleMasters: Readonly<Record<string, StaleMaster>>;
   readonly effects: Effect[] = [];
   readonly #instances: Map<string, Instance>;
 
@@ -44,6 +45,7 @@ export class RouterDraft {
     this.holds = router.holds;
     this.probing = router.probing ?? {};
     this.addedVips = router.addedVips ?? {};
+    this.staleMasters = router.staleMasters ?? {};
     this.#instances = new Map(Object.entries(router.instances));
   }
 
@@ -74,6 +76,7 @@ export class RouterDraft {
     this.holds = this.holds.map((hold) => ({ ...hold, instance: hold.instance && toNewName(hold.instance) }));
     this.probing = withRenamedKeys(this.probing, renames);
     this.addedVips = withRenamedKeys(this.addedVips, renames);
+    this.staleMasters = withRenamedKeys(this.staleMasters, renames);
   }
 
   /** Sends an event to one instance. Does nothing if the instance does not exist. */
@@ -95,10 +98,11 @@ export class RouterDraft {
   }
 
   result(): RouterStep {
-    const { around, holds, probing, addedVips, effects } = this;
+    const { around, holds, probing, addedVips, staleMasters, effects } = this;
     const instances = Object.fromEntries(this.#instances);
     const added = Object.keys(addedVips).length === 0 ? {} : { addedVips };
-    return { router: { instances, around, holds, probing, ...added }, effects };
+    const stale = Object.keys(staleMasters).length === 0 ? {} : { staleMasters };
+    return { router: { instances, around, holds, probing, ...added, ...stale }, effects };
   }
 }
 

@@ -25,6 +25,14 @@ export interface Router {
   readonly probing?: Readonly<Record<string, Probing>>;
   /** The VIPs that running instances may not use yet, by instance name. Absent if there are none. */
   readonly addedVips?: Readonly<Record<string, AddedVips>>;
+  /** The BACKUP instances that receive stale advertisements, by name. Absent if there are none. */
+  readonly staleMasters?: Readonly<Record<string, StaleMaster>>;
+}
+
+/** The progress of asking whether the sender of stale advertisements holds the VIPs (stale-master.ts). */
+export interface StaleMaster {
+  readonly probeAtMs: number;
+  readonly unanswered: number;
 }
 
 export type RouterEvent =

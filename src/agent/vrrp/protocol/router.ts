@@ -15,6 +15,12 @@ import type { Instance } from './instance-state.ts';
 import { reconfigureRouter } from './reconfigure-router.ts';
 import { computeEligibility, RouterDraft } from './router-draft.ts';
 import type { Router, RouterEvent, RouterStep } from './router-state.ts';
+import {
+  checkStaleMaster,
+  forgetStaleMaster,
+  forgetStaleMastersOfOtherStates,
+  recordMasterClaim,
+} from './stale-master.ts';
 import { nextDeadlineMs as instanceDeadlineMs } from './state-machine.ts';
 import { alignSyncGroups, handOverGroup } from './sync-group.ts';
 
@@ -84,6 +90,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       draft.dispatchToAll({ type: 'time' });
       break;
     case 'advertisement':
+      forgetStaleMaster(draft, event.instance);
       if (stopProbing(draft, event.instance)) applyTracking(draft); // Stopping the probes opens the gate, which must happen before the advertisement is handled.
       draft.dispatch(event.instance, event);
       break;
@@ -91,8 +98,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       onClaim(draft, event);
       break;
     case 'dropped':
-      if (event.isAlive) stopProbing(draft, event.instance);
-      draft.dispatch(event.instance, event);
+      onDropped(draft, event);
       break;
     case 'yield':
       handOverGroup(draft, event.instance, event.cause);
@@ -120,6 +126,7 @@ function reconcile(draft: RouterDraft): void {
   applyTracking(draft);
   alignSyncGroups(draft);
   applyTracking(draft); // Again, because holds now apply to an instance that has just left MASTER.
+  forgetStaleMastersOfOtherStates(draft);
 }
 
 function onTracking(draft: RouterDraft, event: Extract<RouterEvent, { type: 'tracking' }>): void {
@@ -136,6 +143,13 @@ function onTracking(draft: RouterDraft, event: Extract<RouterEvent, { type: 'tra
 function onClaim(draft: RouterDraft, { type: _type, ...claim }: Extract<RouterEvent, { type: 'claim' }>): void {
   recordClaim(draft, claim);
   recordAddedVipClaim(draft, claim);
+  recordMasterClaim(draft, claim);
+}
+
+function onDropped(draft: RouterDraft, { isAlive, ...event }: Extract<RouterEvent, { type: 'dropped' }>): void {
+  const showsMaster = isAlive && checkStaleMaster(draft, event.instance);
+  if (showsMaster) stopProbing(draft, event.instance);
+  draft.dispatch(event.instance, showsMaster ? { ...event, isAlive } : event);
 }
 
 function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {

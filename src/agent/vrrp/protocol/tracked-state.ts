@@ -13,6 +13,8 @@ export interface InterfaceFacts {
   readonly addresses: readonly Address[];
   /** The reason why the interface is unusable even if it is up. Absent if there is no such problem. */
   readonly problem?: string;
+  /** Set for a tunnel or another interface that cannot send ARP. */
+  readonly hasNoMac?: true;
   /** Addresses that were removed while the interface stayed up, with the time of removal (monotonic ms). */
   readonly lostMs?: Readonly<Record<Address, number>>;
 }
@@ -22,6 +24,7 @@ export interface InterfaceState {
   readonly up: boolean;
   readonly addresses: readonly Address[];
   readonly problem?: string;
+  readonly hasNoMac?: true;
 }
 
 /** The state of everything that instances can track, keyed by name. */

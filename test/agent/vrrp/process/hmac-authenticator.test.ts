@@ -159,20 +159,20 @@ describe('an attacker without the key', () => {
     expect(b.dropped['hmac-replayed']).toBeGreaterThan(40);
   });
 
-  it('can delay a newly booted BACKUP only for as long as the captured packets last', () => {
+  it('can delay a newly booted BACKUP by less than 20 seconds, however many packets were captured', () => {
     const pair = electMaster();
     const { segment, b } = pair;
     segment.clock.advance(600_000);
-    const recorded = listSentBy('a', pair).slice(0, 20).map(({ payload }) => payload); // biome-ignore format: short
+    const recorded = listSentBy('a', pair).map(({ payload }) => payload);
     segment.lan.cut.add('a');
     b.restart(hmac(), 'another');
     const send = createForger(segment);
-    for (let second = 0; second < 60 && b.state === 'BACKUP'; second++) {
-      send(recorded[second % recorded.length]!);
+    for (let second = 0; second < 20; second++) {
+      send(recorded[second]);
       segment.clock.advance(1000);
     }
     expect(b.state).toBe('MASTER');
-    expect(b.dropped['hmac-stale']).toBeGreaterThanOrEqual(20);
+    expect(b.dropped['hmac-stale']).toBe(20);
   });
 });
 

@@ -11,6 +11,8 @@ export const hmac = (mode: 'receive' | 'permissive' | 'enforce' = 'enforce', val
   hmac: { key: { source: 'literal', value }, mode },
 });
 
+const directors = new WeakMap<Segment, Director[]>();
+
 /** A host with an adjustable wall clock and an in-memory clock offset store. */
 export class Director {
   wallOffsetMs: number;
@@ -26,6 +28,7 @@ export class Director {
     this.#own = own;
     this.wallOffsetMs = wallOffsetMs;
     this.host = this.#start(more);
+    directors.set(segment, [...(directors.get(segment) ?? []), this]);
   }
 
   /** Replaces the process. With `boot` set to 'another', it simulates a reboot. */
@@ -47,6 +50,15 @@ export class Director {
     return this.host.getReport().dropped;
   }
 
+  /** Answers an ARP probe as the kernel of a connected director does that has the address. */
+  #receiveArpAnswer(name: string, frame: Uint8Array): void {
+    if (frame[13] !== 0x06 || frame.subarray(28, 32).some(Boolean) || this.#segment.lan.cut.has(this.#name)) return;
+    const address = frame.subarray(38, 42).join('.');
+    for (const other of directors.get(this.#segment))
+      if (other !== this && other.host.has(address) && !this.#segment.lan.cut.has(other.#name))
+        this.host.claims.emit({ interface: name, address, mac: `02:00:00:00:01:0${other.#own.at(-1)}` });
+  }
+
   #start(more: Partial<InstanceConfig>, kernel = this.#segment.kernel(this.#own)): Host {
     const { clock } = this.#segment;
     const clocks: ClockOffsetStore = {
@@ -64,6 +76,14 @@ export class Director {
       ...dependencies,
       clock: skewed,
       clocks,
+      frames: {
+        getMac: (name) => dependencies.frames.getMac(name),
+        close: () => {},
+        sendFrame: (name, frame) => {
+          clock.setTimer(clock.now() + 1, () => this.#receiveArpAnswer(name, frame));
+          return dependencies.frames.sendFrame(name, frame);
+        },
+      },
     });
     return this.#segment.host(this.#name, this.#own, configuration([instance(more)]), kernel, wrapDependencies);
   }
