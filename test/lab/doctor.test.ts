@@ -36,7 +36,7 @@ const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named
     ...(['web1', 'iptables-legacy -I INPUT -p tcp --dport 80 -j DROP'] as const),
     ...([
       'iptables-legacy -D INPUT -p tcp --dport 80 -j DROP',
-      /^web1: the firewall .* blocks required traffic$/,
+      /^web1: the firewall .* blocks required traffic: tcp port 80/,
     ] as const),
   ],
   ['lb1', `ipvsadm -d ${SERVICE} -r 10.77.1.21:80`, '', /^another program changed the IPVS table on lb1/],

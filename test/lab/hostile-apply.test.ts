@@ -55,7 +55,7 @@ it('dr: lists the missing firewall rules before any change, and adds them persis
   const refused = await lvsctl(lab(), ['apply', topologyPath('dr'), '--yes']);
   expect(refused.exitCode).toBe(2);
   expect(refused.stderr).toMatch(
-    /error: lb1: the firewall .* blocks required traffic\. Allow protocol 112 from 10\.77\.1\.12 \(VRRP\), tcp port 80/,
+    /error: lb1: the firewall .* blocks required traffic: protocol 112 from 10\.77\.1\.12 \(VRRP\), tcp port 80/,
   );
   expect(refused.stdout).toMatch(/^web1 +: ok=1 +changed=0/m);
   const path = await writeManagedTopology('dr');

@@ -21,7 +21,10 @@ const URLS = [...Object.values(STOCK_URLS), 'http://[fd77:1::100]/'];
 beforeAll(async () => {
   const addGateway = 'nmcli con mod front ipv6.gateway fd77:1::254 && nmcli device reapply eth1';
   await Promise.all(MACHINES.map((machine) => sh(lab(), machine, addGateway)));
-  await sh(lab(), 'lb2', 'systemctl mask --now firewalld && ufw allow 22/tcp && ufw --force enable');
+  // The boot script of the profile starts firewalld, and fails if the unit is masked.
+  const folder = '/etc/systemd/system/firewalld.service.d';
+  await sh(lab(), 'lb2', `mkdir -p ${folder} && printf '[Unit]\\nConditionPathExists=/no\\n' >${folder}/off.conf`);
+  await sh(lab(), 'lb2', 'systemctl stop firewalld && ufw allow 22/tcp && ufw --force enable');
 }, STOCK_TIMEOUT_MS);
 
 /** Pastes the commands that follow each message about a firewall into a shell of its host. */

@@ -7,6 +7,7 @@ import { assessFilter } from '../../src/controller/host/operations/firewall/asse
 import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
 import { addFirewalldRules, removeFirewalldRules } from '../../src/controller/host/operations/firewall/operation.ts';
 import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
+import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
 import {
@@ -153,13 +154,16 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
     }, SETUP_TIMEOUT_MS);
     afterAll(() => director.stop());
 
+    const run = (commands) =>
+      director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
+
     /** Runs the commands that an apply would run, and returns the rules that it would record. */
     async function converge(desired, opened = []) {
       const facts = await director.readFacts({ opened });
       const commands = [removeFirewalldRules, addFirewalldRules].flatMap(
         (operation) => operation.decide(desired, facts).commands ?? [],
       );
-      await director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
+      await run(commands);
       return { rules: listAcceptRules(desired, facts), commands };
     }
 
@@ -200,6 +204,27 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       // These errors have no conntrack entry here, so firewalld drops them if they are still tracked.
       const ofNat = inbound.map((traffic) => ({ ...traffic, icmpError: { quotedPorts: [81, 81] } }));
       expect(await findDroppedTraffic(director, ofNat)).toEqual(ofNat);
+    });
+
+    it('needs its kernel modules for connections, but only gets a warning if ICMP errors alone need one', async () => {
+      const readWithout = (name) => director.readFacts({ firewallSupport: { absentModules: [name] } });
+      expect(checkPrograms(LB1, await readWithout('xt_CT'), null)).toEqual([expect.stringContaining('missing: xt_CT')]);
+      const facts = await readWithout('xt_u32');
+      expect(checkPrograms(SHARING_LB1, facts, null)).toEqual([]);
+      expect(JSON.stringify(listAcceptRules(SHARING_LB1, facts))).not.toContain('u32');
+      expect(listFirewallWarnings(SHARING_LB1, facts).join()).toMatch(/large answers hang.*module xt_u32/);
+    });
+
+    it('gets the permanent rules that an interrupted apply had only loaded', async () => {
+      const desired = { ...LB1, inbound: LB1.inbound.filter(({ purpose }) => purpose === 'peer state sync') };
+      const before = await director.readFacts();
+      const rules = listAcceptRules(desired, before);
+      onTestFinished(() => converge(CHECKED, rules));
+      await run(addFirewalldRules.decide(desired, before).commands.slice(0, 2));
+      expect(await listConfiguration()).toBe('');
+      await converge(desired, rules);
+      expect(await listConfiguration()).toContain('rule');
+      expect((await converge(desired, rules)).commands).toEqual([]);
     });
 
     it('gets no permanent rule that cannot be loaded, from manage or from the commands of check', async () => {

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { firewallFact } from '../../../src/controller/host/facts/firewall.ts';
+import { firewallSupportFact } from '../../../src/controller/host/facts/firewall-support.ts';
 import { routingFact } from '../../../src/controller/host/facts/route-lookup.ts';
 import { freshFacts } from '../../controller/host/operations/host-facts-fixture.ts';
 import { unpackPackages } from '../../unpack-packages.ts';
@@ -101,7 +102,8 @@ export async function startFirewalledDirector() {
   async function readFacts(more = {}) {
     const { firewall } = firewallFact.parse(await sh(firewallFact.script(['filter']), '-c'));
     const { addresses } = routingFact.parse(await sh(routingFact.script(null), '-c'));
-    const facts = freshFacts({ firewall, ...more });
+    const firewallSupport = firewallSupportFact.parse(await sh(firewallSupportFact.script({ isDirector: true }), '-c'));
+    const facts = freshFacts({ firewall, firewallSupport, ...more });
     return { ...facts, network: { ...facts.network, addresses } };
   }
 

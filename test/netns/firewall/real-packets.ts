@@ -79,7 +79,10 @@ function buildIcmpError({ family, icmpError }, client, vip) {
   const header = family === 4 ? [0x45, 0, 0, 40, 0, 0, 0x40, 0, 64, 6, 0, 0] : [0x60, 0, 0, 0, 0, 20, 6, 64];
   const message = Buffer.from([
     ...(family === 4 ? [3, 4] : [2, 0]),
-    ...[0, 0, 0, 0, 5, 0, ...header, ...addressToBytes(vip), ...addressToBytes(client)],
+    ...Buffer.from('000000000500', 'hex'),
+    ...header,
+    ...addressToBytes(vip),
+    ...addressToBytes(client),
     ...buildSegment({ protocol: 'tcp', from: vip, to: client, ports, flags: ACK }),
   ]);
   if (family === 4) message.writeUInt16BE(computeChecksum([...message]), 2);

@@ -17,7 +17,7 @@ import type {
   ServedListener,
 } from './desired-host.ts';
 import { listIcmpErrorTraffic } from './icmp-error-traffic.ts';
-import { buildReturnRoute } from './return-route.ts';
+import { buildReturnRoute, buildReturnRouteSysctls } from './return-route.ts';
 import { toTrafficPorts } from './traffic-ports.ts';
 import {
   buildTunnelSysctls,
@@ -55,12 +55,18 @@ export function buildRealserverRequirements(config: Config, realserver: Realserv
     services.filter(({ mode }) => mode === 'tun'),
     realserver.rips,
   );
+  const returnRoute = buildReturnRoute(config, realserver, services);
   const requests = listInboundTraffic(services, realserver);
   const needsArpSuppression = vips.some(({ address }) => getFamily(address) === 4);
   return {
     modules: listTunnelModules(tunnels),
-    sysctls: { ...(needsArpSuppression ? ARP_SUPPRESSION : {}), ...buildTunnelSysctls(tunnels), ...realserver.sysctl },
-    placed: { vips, ...tunnels, returnRoute: buildReturnRoute(config, realserver, services) },
+    sysctls: {
+      ...(needsArpSuppression ? ARP_SUPPRESSION : {}),
+      ...buildTunnelSysctls(tunnels),
+      ...buildReturnRouteSysctls(returnRoute),
+      ...realserver.sysctl,
+    },
+    placed: { vips, ...tunnels, returnRoute },
     serves: listServedListeners(services, realserver),
     inbound: [...requests, ...listIcmpErrorTraffic(requests)],
   };

@@ -34,6 +34,14 @@ export function buildReturnRoute(
 }
 
 /**
+ * IPv4 stores a path's MTU on the route that it finds without ports (net/ipv4/route.c, build_sk_flow_key). Replies that
+ * a rule selects by port never use that route, so TCP must find the MTU by itself (RFC 4821).
+ */
+export function buildReturnRouteSysctls(route: ReturnRoute | null): Record<string, string> {
+  return route?.ports !== undefined && getFamily(route.rip) === 4 ? { 'net.ipv4.tcp_mtu_probing': '1' } : {};
+}
+
+/**
  * Lists the other realservers that belong to every one of `services`. Packets to them bypass the gateway. A routing
  * rule cannot tell whether a request came through the VIP, so the bypass is safe only for hosts that never use the VIP.
  * These realservers cannot use it, because IPVS would send some of their requests back to them.

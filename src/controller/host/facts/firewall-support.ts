@@ -1,9 +1,7 @@
 /** Reads what a host lacks to load firewall rules, and whether a change of firewalld was interrupted. */
+import { FIREWALLD_PENDING_FILE } from '../../../model/firewall-constants.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { modulesFact } from './kernel-modules.ts';
-
-/** Exists while firewalld may have rules of lvsctl that are not permanent yet. A reboot removes both. */
-export const FIREWALLD_PENDING_FILE = '/run/lvsctl-firewalld.pending';
 
 export interface FirewallSupport {
   readonly absentModules: readonly string[];

@@ -72,7 +72,7 @@ export interface HostFacts {
   readonly ftpHelperPorts?: readonly number[];
   readonly units: Readonly<Record<string, UnitFacts>>;
   readonly firewall: FirewallFacts;
-  /** Absent in the doctor bundles of release 0.8.0 and older. */
+  /** Absent in facts that a release before 0.9.0 stored. */
   readonly firewallSupport?: FirewallSupport;
   readonly opened: readonly RecordedAcceptRule[];
   /** Other software that manages addresses or IPVS services on this host. null if the host is not a director. */

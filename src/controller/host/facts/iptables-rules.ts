@@ -2,13 +2,13 @@
 
 import type { Family } from '../../../model/address.ts';
 import { parseAddressRange } from '../../../model/address.ts';
+import { QUOTED_PORT_EXPRESSIONS } from '../../../model/firewall-constants.ts';
 import {
   type Condition,
   type FilterRule,
   normalizeProtocol,
   type PacketFilter,
   type PortRange,
-  QUOTED_PORT_EXPRESSIONS,
   requireAll,
   UNKNOWN_CONDITION,
 } from './packet-filter.ts';

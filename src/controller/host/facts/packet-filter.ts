@@ -65,15 +65,6 @@ export interface Jump {
   readonly returns: boolean;
 }
 
-/**
- * Expressions of the iptables match `u32` that give the source port of the packet in an ICMP error. They are written
- * as iptables prints them.
- */
-export const QUOTED_PORT_EXPRESSIONS = {
-  4: '0x0>>0x16&0x3c@0x8>>0x16&0x3c@0x8>>0x10',
-  6: '0x58>>0x10',
-} as const;
-
 export const UNKNOWN_CONDITION: Condition = { field: 'unknown', values: null };
 
 /** Maps protocol numbers and aliases (protocols(5)) to the names used here. */

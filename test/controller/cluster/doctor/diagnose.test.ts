@@ -2,12 +2,13 @@
  * Injects one fault at a time into a healthy cluster. The diagnosis must report that fault with its fix, and nothing
  * else.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/diagnostic-data.ts';
+import { diagnoseHosts } from '../../../../src/controller/cluster/doctor/host-rules.ts';
 import { formatSupportBundle } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
 import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
@@ -15,6 +16,7 @@ import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controlle
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { listeningSocketsFact } from '../../../../src/controller/host/facts/listening-sockets.ts';
 import type { FilterRule, PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
+import { LARGE_ANSWERS_HANG } from '../../../../src/controller/host/operations/firewall/messages.ts';
 import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
@@ -171,7 +173,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
   [
     'a firewall',
     { web1: { facts: (hostFacts) => ({ ...hostFacts, firewall: { filters: [DROPS], unreadable: [] } }) } },
-    /^realserver: web1: the firewall \(iptables-legacy, chain INPUT\) blocks required traffic → ssh web1 iptables-legacy -I INPUT -p tcp --dport 80 -j ACCEPT$/,
+    /^realserver: web1: the firewall \(iptables-legacy, chain INPUT\) blocks required traffic: tcp port 80 .* → Set `firewall: manage`.* until the next boot/,
   ],
   [
     'an external change to the IPVS table',
@@ -190,7 +192,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
         ],
       },
     },
-    /^ipvs: another program changed the IPVS table on lb1; lvs-agent has restored it → stop the program that changes IPVS/,
+    /^ipvs: another program changed the IPVS table on lb1; lvs-agent has restored it → disable the program that changes IPVS/,
   ],
   [
     'a missing agent',
@@ -263,7 +265,7 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     {
       web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },
     },
-    /^host: web2 has a smaller MTU than other hosts on 10\.77\.1\/24 → ssh web2 ip link set eth1 mtu 1500$/,
+    /^host: web2 has a smaller MTU than other hosts on 10\.77\.1\/24 → set the MTU that the switch supports in the network configuration/,
   ],
 ])('reports only %s', (_what, changes, expected) => {
   expect(found(changes)).toEqual([expect.stringMatching(expected)]);
@@ -386,4 +388,15 @@ it('redacts secrets everywhere in a support bundle', () => {
   );
   expect(JSON.parse(text)).toMatchObject({ schema: 1, topology: "password: '***'" });
   expect(text).not.toContain('w\\');
+});
+
+it('prints the commands of a plan so that each reaches the host whole', () => {
+  const lines = ["a 'b c' && d '/^:e /a f'", 'plain -x', `mixed '$HOME' "!"`];
+  const evidence = buildEvidence({});
+  const [first] = evidence.hosts;
+  const warnings = [[`the firewall blocks ICMP, ${LARGE_ANSWERS_HANG}. Run:`, ...lines].join('\n    ')];
+  const [{ severity, mend }] = diagnoseHosts({ ...evidence, hosts: [{ ...first, plan: { ...first.plan, warnings } }] });
+  const script = ['ssh() { shift; printf "%s\\n" "$*"; }', ...mend.slice(1)].join('\n');
+  expect(execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n')).toEqual(lines);
+  expect([severity, mend[0]]).toEqual(['problem', 'Run:']);
 });

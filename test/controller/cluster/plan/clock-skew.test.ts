@@ -36,7 +36,7 @@ describe('clock skew between directors', () => {
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: 3_600_000 })).toEqual([
       [
         'lb2',
-        'its clock is at least 3598.9 s ahead of that of lb1, and signed advertisements of public are rejected if the clocks differ by more than 5 s; synchronise both clocks (timedatectl set-ntp true, or chronyc makestep) and apply again.',
+        'its clock is at least 3598.9 s ahead of that of lb1, and signed advertisements of public are rejected if the clocks differ by more than 5 s; synchronise both clocks (timedatectl set-ntp true; with chrony, also chronyc makestep) and apply again.',
       ],
     ]);
     expect(problems({ host: 'lb1', ahead: 0 }, { host: 'lb2', ahead: -8_000 })[0]?.[1]).toMatch(

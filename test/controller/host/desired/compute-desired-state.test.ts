@@ -78,8 +78,11 @@ describe('desired host state', () => {
         ports: ['tcp/80'],
       },
     });
-    expect(web2.sysctls).toEqual({});
-    expect(web2.inbound).toMatchObject([{ family: 4, protocol: 'tcp', port: 80, purpose: 'service web' }]);
+    expect(web2.sysctls).toEqual({ 'net.ipv4.tcp_mtu_probing': '1' });
+    expect(web2.inbound).toMatchObject([
+      { family: 4, protocol: 'tcp', port: 80, purpose: 'service web' },
+      { protocol: 'icmp', port: 3 },
+    ]);
   });
 
   it('puts a VIP shared by a DR and a TUN service on tunl0', () => {
@@ -138,6 +141,8 @@ describe('desired host state', () => {
     expect(web1.inbound).toMatchObject([
       { family: 6, protocol: 'tcp', port: 80, destination: 'fd77:1::21' },
       { family: 6, protocol: 'tcp', port: 80, destination: 'fd77:1::100' },
+      { protocol: 'icmpv6', port: 2, destination: 'fd77:1::21' },
+      { protocol: 'icmpv6', port: 2, destination: 'fd77:1::100' },
     ]);
     expect(host('web3', config).placed.returnRoute).toEqual({
       rip: 'fd77:2::23',
@@ -171,6 +176,8 @@ describe('desired host state', () => {
       },
       { family: 6, protocol: 'udp', port: 8848, purpose: 'connection sync' },
       { family: 6, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
+      { protocol: 'icmpv6', port: 2, halfSeen: true, destination: 'fd77:1::100' },
+      { protocol: 'icmpv6', port: 2, halfSeen: true, destination: 'fd77:1::101' },
     ]);
   });
 
@@ -287,12 +294,16 @@ services:
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
       { family: 4, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
+      { family: 4, protocol: 'icmp', port: 3, halfSeen: true, destination: '10.77.1.100' },
     ]);
   });
 
   it('lists replies from NAT realservers as forwarded traffic', () => {
     const { inbound } = host('lb1', loadExampleTopology('one-director'));
-    expect(inbound.filter(({ forwarded }) => forwarded === undefined).map(({ protocol }) => protocol)).toEqual(['tcp']);
+    expect(inbound.filter(({ forwarded }) => forwarded === undefined).map(({ protocol }) => protocol)).toEqual([
+      'tcp',
+      'icmp',
+    ]);
     const forwarded = inbound.flatMap((item) =>
       item.forwarded ? [`${item.forwarded.from} ${item.protocol} ${item.port}`] : [],
     );

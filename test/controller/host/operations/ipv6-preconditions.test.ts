@@ -30,10 +30,10 @@ describe('IPv6 preconditions', () => {
   it('requires IPv6 to be enabled on lo for an IPv6 VIP', () => {
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '0' } }))).toEqual([]);
     expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '1' } }))).toEqual([
-      'cannot add VIP fd77:1::100: IPv6 is disabled on lo. Set net.ipv6.conf.lo.disable_ipv6=0.',
+      'cannot add VIP fd77:1::100: IPv6 is disabled on lo. Set net.ipv6.conf.lo.disable_ipv6 to 0 with sysctl -w, and in the file under /etc/sysctl.d that disables IPv6 at boot.',
     ]);
     expect(findIpv6Problems(web1!, freshFacts())).toEqual([
-      'cannot add VIP fd77:1::100: IPv6 is not available in the kernel. Boot without ipv6.disable=1, or load the ipv6 module.',
+      'cannot add VIP fd77:1::100: IPv6 is not available in the kernel. Boot without ipv6.disable=1, and let the ipv6 module load at boot.',
     ]);
     expect(findIpv6Problems(web3!, freshFacts())).toEqual([]);
   });
@@ -46,7 +46,7 @@ describe('IPv6 preconditions', () => {
       return freshFacts({ sysctls, network: { ...network, ways: { [address('2000::')]: route } }, ...change });
     };
     expect(findIpv6Problems(lb1!, facts({}))).toEqual([
-      'NAT requires IPv6 forwarding, which would remove the default route on eth1 because it comes from router advertisements. Set `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` for this director, or add a static route.',
+      'NAT requires IPv6 forwarding, which would remove the default route on eth1 because it comes from router advertisements. Set `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` for this director, or add a static route to its network configuration.',
     ]);
     expect(findIpv6Problems(lb1!, facts({}, false))).toEqual([]);
     // No problem if forwarding is already on, the kernel does not handle the advertisements, or the topology sets

@@ -123,14 +123,14 @@ services:
       },
     ],
     [
-      'the firewall (iptables, chain INPUT) blocks required traffic. Allow protocol 112 from 10.77.1.12 (VRRP), tcp port 80 (service http), udp port 8848',
+      'the firewall (iptables, chain INPUT) blocks required traffic: protocol 112 from 10.77.1.12 (VRRP), tcp port 80 (service http), udp port 8848',
       { ...ready, firewall: closed },
     ],
   ])('report a single problem: %s', (expectedText, facts) => {
     const problems = checkPreconditions(lb1, facts, 'check');
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(expectedText);
-    expect(problems[0]).toMatch(/^.*\.(\n {4}iptables .*)*$/);
+    expect(problems[0]).toMatch(/^.*(\.|:(\n {4}iptables .*)+)$/);
   });
 
   it('require a link-local address other than a VIP for IPv6 multicast VRRP', () => {

@@ -4,10 +4,14 @@ import { checkPrograms } from '../../../../src/controller/host/operations/requir
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';
 
-function check(topology, host, distribution, missingPrograms, releases = []) {
+function check(topology, host, distribution, missingPrograms, releases = [], absentModules = []) {
   const desired = buildDesiredHosts(loadExampleTopology(topology)).find((candidate) => candidate.host === host);
   const system = { ...freshFacts().system, distribution, missingPrograms };
-  return checkPrograms(desired, freshFacts({ system, agent: { releases } }), 'abc').join();
+  return checkPrograms(
+    desired,
+    freshFacts({ system, agent: { releases }, firewallSupport: { absentModules } }),
+    'abc',
+  ).join();
 }
 
 it.each([
@@ -25,5 +29,16 @@ it('asks only for programs that this apply needs', () => {
   expect(check('dr', 'web1', ['debian'], ['gzip', 'useradd', 'nft', 'iptables'])).toBe('');
   expect(check('dr', 'lb1', ['debian'], ['gzip', 'useradd', 'nft', 'iptables'], ['abc'])).toBe('');
   expect(check('fwmark', 'lb1', ['debian'], ['nft'])).toBe('');
-  expect(check('fwmark', 'lb1', ['debian'], ['nft', 'iptables'])).toContain('apt-get install nftables');
+});
+
+it.each(['dr', 'fwmark', 'source-nat'])('asks for a program that the agent can use for %s', (topology) => {
+  expect(check(topology, 'lb1', ['rhel'], ['nft', 'iptables-legacy-restore'])).toContain('dnf install nftables');
+  expect(check(topology, 'lb1', ['rhel'], ['iptables-legacy-restore'])).toBe('');
+  expect(check(topology, 'lb1', ['debian'], ['iptables-legacy-restore'], [], ['nf_tables'])).toContain(
+    'install iptables',
+  );
+});
+
+it('asks for no firewall program on a director without services', () => {
+  expect(check('vrrp-only', 'lb1', ['rhel'], ['nft', 'iptables-legacy-restore'])).toBe('');
 });

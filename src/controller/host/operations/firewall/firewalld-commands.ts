@@ -1,8 +1,9 @@
 /** Builds the firewall-cmd(1) commands that add and remove rules. Each rule is both permanent and active at once. */
+
+import { FIREWALLD_PENDING_FILE } from '../../../../model/firewall-constants.ts';
 import type { Command } from '../../../transport/shell/command.ts';
 import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
-import { FIREWALLD_PENDING_FILE } from '../../facts/firewall-support.ts';
 import { FIREWALLD_POLICY } from './firewalld-rules.ts';
 
 /** Exit codes of firewall-cmd (firewall/errors.py) and of the shell. */

@@ -54,6 +54,7 @@ describe('firewall: manage', () => {
         '+ firewall iptables INPUT: -s 10.77.1.12 -p 112 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -p tcp --dport 80 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -s 10.77.1.12 -p udp --dport 8848 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -p icmp --icmp-type 3 -j ACCEPT (currently blocked)',
         '+ lvs-firewall.service enabled (would not start at boot)',
       ],
       commands: ['systemctl enable --quiet lvs-firewall.service', 'systemctl start lvs-firewall.service'],
