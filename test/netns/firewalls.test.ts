@@ -2,6 +2,8 @@
 import { userInfo } from 'node:os';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
+import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
+import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
 import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
 import { assessFilter } from '../../src/controller/host/operations/firewall/assess-traffic.ts';
 import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
@@ -81,6 +83,35 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
     expect(listFirewallWarnings(LB1, await director.readFacts({ opened }))).toEqual([
       expect.stringContaining('may block tcp port 80 (service dr)'),
     ]);
+  });
+
+  it('one listing has the filter, NAT and mark rules, also where iptables-nft is only called iptables', async () => {
+    const director = await startDirector();
+    await director.sh(`rm /usr/sbin/iptables-nft; iptables -P INPUT DROP
+      iptables -t nat -A PREROUTING -p tcp --dport 80 -j DNAT --to-destination 10.77.2.21
+      iptables -t mangle -A PREROUTING -p tcp --dport 443 -j MARK --set-mark 7`);
+    const { firewall, natTables, markRules } = firewallFact.parse(
+      await director.sh(firewallFact.script(ALL_RULES), '-c'),
+    );
+    expect(firewall.filters).toContainEqual(
+      expect.objectContaining({ program: 'iptables', base: 'INPUT', drops: true }),
+    );
+    expect(findCapture(natTables, { protocol: 'tcp', address: '10.77.1.100', port: 80 })).toMatchObject({
+      isCertain: true,
+    });
+    expect(markRules).toMatchObject([{ mark: 7 }]);
+  });
+
+  it('a NAT rule with a set that is too large to list may match', async () => {
+    const director = await startDirector();
+    await director.sh(`{ echo 'table ip own { set many { type ipv4_addr; elements = {'
+      awk 'BEGIN { for (n = 0; n < 70000; n++) printf "100.%d.%d.%d,\\n", 100 + n / 10000, 100 + n / 100 % 100, 100 + n % 100 }'
+      echo '10.77.1.100 }; }; chain pre { type nat hook prerouting priority -100; ip daddr @many dnat to 10.77.2.21; }; }'
+    } | nft -f -`);
+    const printed = await director.sh(firewallFact.script(ALL_RULES), '-c');
+    expect(printed.length).toBeLessThan(10_000);
+    const request = { protocol: 'tcp', address: '10.77.1.100', port: 80 };
+    expect(findCapture(firewallFact.parse(printed).natTables, request)).toMatchObject({ isCertain: false });
   });
 
   describe('ufw', () => {

@@ -2,7 +2,7 @@
  * Injects one fault at a time into a healthy cluster. The diagnosis must report that fault with its fix, and nothing
  * else.
  */
-import { execFileSync, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
