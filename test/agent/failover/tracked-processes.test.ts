@@ -48,12 +48,10 @@ it('is up while the number of processes is between quorum and quorum_max', async
   await expectStates('up', 'up', 'down', 'down');
   await kill(first);
   await expectStates('up', 'down', 'up', 'down');
-  expect(Object.keys(tracked.states()).map((name) => tracked.getProblem(name))).toEqual([
-    null,
-    '1 matching process is running',
-    null,
-    '1 matching process is running',
-  ]);
+  const listProblems = () => Object.keys(tracked.states()).map((name) => tracked.getProblem(name));
+  await expect
+    .poll(listProblems, WAIT)
+    .toEqual([null, '1 matching process is running', null, '1 matching process is running']);
   await kill(second);
   await expectStates('down', 'down', 'down', 'up');
 });
