@@ -92,7 +92,7 @@ describe('a rejected login', () => {
       await fail({ name: 'h1' });
       counts.push(await countFailures());
     }
-    expect(counts, sshd.readLog()).toEqual([1, 1, 2, 2, 3, 3, 3]);
+    expect(counts, sshd.readLog()).toEqual([2, 2, 3, 3, 4, 4, 4]);
   });
 });
 

@@ -144,7 +144,7 @@ async function openRoute(transport: Transport, host: ResolvedHost, options: Conn
   try {
     return await openWithSsh2();
   } catch (error) {
-    if (!isWorthSystemSsh(error) || logins.hasWorked(host)) throw error;
+    if (!isWorthSystemSsh(error)) throw error;
     systemSshHosts.add((isFromGateway(host, error) && getGatewayKey(host)) || host.name);
     return openWithSystemSsh(transport, host, options, false).catch((second: unknown) => {
       // If both logins are rejected, ssh2's failure says more: it lists the keys.

@@ -9,8 +9,8 @@ import { LOGIN_REFUSAL } from './openssh-errors.ts';
 import { type WaitLimits, waitFor } from './wait-for-event.ts';
 
 /**
- * A key that has worked in this run gets two more tries, because a host that boots may not know its users yet. Three
- * failures stay below fail2ban's default of five.
+ * A key that has worked in this run gets two more tries, because a host that boots may not know its users yet. With
+ * both clients, that makes four failures, which is below fail2ban's default of five.
  */
 const RETRIES_OF_PROVEN_KEY = 2;
 const RETRY_PAUSE_MS = 65_000;
@@ -32,10 +32,6 @@ export class RejectedLogins {
   /** @param isPrompting - whether a login is waiting for the operator */
   constructor(isPrompting: () => boolean) {
     this.#isPrompting = isPrompting;
-  }
-
-  hasWorked(host: ResolvedHost): boolean {
-    return this.#get(getLoginKey(host)).hasWorked;
   }
 
   /** Runs a login, unless the host or the way to it has rejected one. */
