@@ -1,4 +1,5 @@
 /** A client behind a router with a small MTU. Its own link is normal, so only ICMP errors can tell the server. */
+import { expect } from 'vitest';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { sh } from './cluster-commands.ts';
 
@@ -12,8 +13,30 @@ const FAMILIES = {
 
 let clients = 0;
 
-/** Returns the number of bytes that arrived. Each call has a new address, because servers remember the MTU of a path. */
+/**
+ * Downloads from web1, and returns the number of bytes that arrived. MTU probing would hide a dropped ICMP error, so it
+ * is off meanwhile. NAT needs it, so web1's route cache must show there that the error arrived.
+ * @param url - has a port only for a NAT service
+ */
 export async function downloadOverNarrowPath(lab: Lab, url: string): Promise<number> {
+  const isNat = new URL(url).port !== '';
+  const key = 'net.ipv4.tcp_mtu_probing';
+  const probing = await sh(
+    lab,
+    'web1',
+    `ip route flush cache; sysctl -n ${key}${isNat ? '' : `; sysctl -qw ${key}=0`}`,
+  );
+  try {
+    const bytes = await download(lab, url);
+    if (isNat) expect.soft(await sh(lab, 'web1', 'ip route show cache'), url).toContain(`mtu ${FAMILIES[4].mtu}`);
+    return bytes;
+  } finally {
+    await sh(lab, 'web1', `sysctl -qw ${key}=${probing}`);
+  }
+}
+
+/** Each call has a new address, because servers remember the MTU of a path. */
+async function download(lab: Lab, url: string): Promise<number> {
   clients += 1;
   const { prefix, router, options, mtu } = FAMILIES[url.includes('[') ? 6 : 4];
   const [address, device] = [`${prefix}${clients}`, `narrow${clients}`];
