@@ -11,11 +11,13 @@ const FAMILIES = {
   6: { prefix: '2001:db8:1::', router: 'fe80::1', options: 'nodad', mtu: 1_280 },
 };
 
+const SOURCE_NAT_ADDRESS = '10.77.2.1';
+
 let clients = 0;
 
 /**
  * Downloads from web1, and returns the number of bytes that arrived. MTU probing would hide a dropped ICMP error, so it
- * is off meanwhile. NAT needs it, so web1's route cache must show there that the error arrived.
+ * is off meanwhile. NAT needs it, so web1's route to the client must show there that the error arrived.
  * @param url - has a port only for a NAT service
  */
 export async function downloadOverNarrowPath(lab: Lab, url: string): Promise<number> {
@@ -28,7 +30,8 @@ export async function downloadOverNarrowPath(lab: Lab, url: string): Promise<num
   );
   try {
     const bytes = await download(lab, url);
-    if (isNat) expect.soft(await sh(lab, 'web1', 'ip route show cache'), url).toContain(`mtu ${FAMILIES[4].mtu}`);
+    const showRoutes = `ip route get ${FAMILIES[4].prefix}${clients}; ip route get ${SOURCE_NAT_ADDRESS}`;
+    if (isNat) expect.soft(await sh(lab, 'web1', showRoutes), url).toContain(`mtu ${FAMILIES[4].mtu}`);
     return bytes;
   } finally {
     await sh(lab, 'web1', `sysctl -qw ${key}=${probing}`);
