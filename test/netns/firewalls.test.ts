@@ -227,7 +227,8 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
 
     it('keeps tracking the ICMP errors of source NAT on a VIP that DR shares', async () => {
       const inbound = SHARING_LB1.inbound.filter(({ icmpError, destination }) => icmpError?.quotedPorts && destination);
-      const { rules } = await converge({ ...SHARING_LB1, inbound });
+      const earlier = await converge({ ...LB1, inbound: LB1.inbound.filter(({ icmpError }) => icmpError) });
+      const { rules } = await converge({ ...SHARING_LB1, inbound }, earlier.rules);
       onTestFinished(() => converge(CHECKED, rules));
       expect(inbound.map(({ family }) => family)).toEqual([4, 4, 6]);
       expect(await findDroppedTraffic(director, inbound)).toEqual([]);

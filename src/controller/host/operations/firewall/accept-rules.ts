@@ -28,12 +28,17 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   if (!canOpen(filter, traffic, facts)) return [];
   if (isFirewalld(filter)) {
     return listFirewalldRules(filter, traffic, facts).flatMap(({ rule, isNeeded }) =>
-      isNeeded || includesRule(facts.opened, rule) ? [rule] : [],
+      isNeeded || includesRule(facts.opened, rule) || narrowsOwnRule(rule, facts) ? [rule] : [],
     );
   }
   const { program, table, base } = filter;
   const rule = { program, table, base, rule: formatAcceptRule(program, traffic) };
   return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
+}
+
+/** The exemption of some ICMP errors looks unnecessary while lvsctl's exemption of all is still active. */
+function narrowsOwnRule(rule: FirewallAcceptRule, { opened }: HostFacts): boolean {
+  return includesRule(opened, { ...rule, rule: rule.rule.replace(/ -m u32 --u32 \S+/, '') });
 }
 
 /** A host that cannot load the rule for ICMP errors gets a warning instead, because its cluster may already be in use. */
