@@ -28,7 +28,7 @@ function parseFirewallCommands({ stderr }: CommandResult): Map<string, string[]>
   const messages = stderr.split(/\n(?! )/).map((message) => message.split('\n').map((line) => line.trim()));
   return new Map(
     messages.flatMap(([sentence = '', ...commands]) => {
-      const host = /^error: (\w+): the firewall .*\.$/.exec(sentence)?.[1];
+      const host = /^error: (\w+): the firewall .*:$/.exec(sentence)?.[1];
       return host === undefined ? [] : [[host, commands.filter((line) => line !== '')]];
     }),
   );
