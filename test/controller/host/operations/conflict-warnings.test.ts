@@ -54,6 +54,15 @@ describe('conflict warnings', () => {
     expect(warnings[0]).toContain(expectedText);
   });
 
+  it('advises a failover, because an interface that NetworkManager ignores has no address after a reboot', () => {
+    const [warning] = listConflictWarnings(
+      lb1!,
+      fresh({ networkManager: ['eth1'] }, { 'NetworkManager.service': active }),
+    );
+    expect(warning).toContain('lvsctl failover');
+    expect(warning).not.toContain('unmanaged');
+  });
+
   it('warns about a realserver that does not have its RIP', () => {
     const facts = freshFacts();
     const warn = (address: string) =>
