@@ -63,6 +63,8 @@ address add 10.77.2.21/24 dev eth2
 route add default via 10.77.2.11
 END
 echo 1 >/proc/sys/net/ipv4/ip_forward
+# The kernel adds the local route of an IPv6 address later, in a work queue that all namespaces share.
+timeout ${COMMAND_TIMEOUT_MS / 1000} sh -c 'until [ "$(ip -6 route show table local | grep -c "^local fd77:")" = 2 ]; do sleep 0.05; done'
 echo ready
 cat`;
 
