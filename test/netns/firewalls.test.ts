@@ -3,15 +3,21 @@ import { userInfo } from 'node:os';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
+import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
 import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
 import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
 import { assessFilter } from '../../src/controller/host/operations/firewall/assess-traffic.ts';
 import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
-import { addFirewalldRules, removeFirewalldRules } from '../../src/controller/host/operations/firewall/operation.ts';
+import {
+  addFirewalldRules,
+  addReplacingFirewalldRules,
+  removeFirewalldRules,
+} from '../../src/controller/host/operations/firewall/operation.ts';
 import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
 import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
+import { CONTEXT } from '../controller/host/operations/host-facts-fixture.ts';
 import {
   type FirewalledDirector,
   START_FIREWALLD,
@@ -188,12 +194,15 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
     const run = (commands) =>
       director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
 
+    const listCommands = (desired, facts) =>
+      [addReplacingFirewalldRules, removeFirewalldRules, addFirewalldRules].flatMap(
+        (operation) => operation.decide(desired, facts, CONTEXT).commands ?? [],
+      );
+
     /** Runs the commands that an apply would run, and returns the rules that it would record. */
     async function converge(desired, opened = []) {
       const facts = await director.readFacts({ opened });
-      const commands = [removeFirewalldRules, addFirewalldRules].flatMap(
-        (operation) => operation.decide(desired, facts).commands ?? [],
-      );
+      const commands = listCommands(desired, facts);
       await run(commands);
       return { rules: listAcceptRules(desired, facts), commands };
     }
@@ -236,6 +245,48 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       // These errors have no conntrack entry here, so firewalld drops them if they are still tracked.
       const ofNat = inbound.map((traffic) => ({ ...traffic, icmpError: { quotedPorts: [81, 81] } }));
       expect(await findDroppedTraffic(director, ofNat)).toEqual(ofNat);
+    });
+
+    const HTTP = LB1.inbound.find(({ protocol, port }) => protocol === 'tcp' && port === 80);
+    const REPLY = LB1.inbound.find(({ forwarded, protocol }) => forwarded && protocol === 'tcp');
+    const SYNC = LB1.inbound.find(({ purpose }) => purpose === 'connection sync');
+    const withTraffic = (traffic) => ({ ...LB1, inbound: [traffic] });
+
+    it('keeps a port open when its range is narrowed, and closes the rest', async () => {
+      const wide = await converge(withTraffic({ ...HTTP, lastPort: 90 }));
+      const facts = await director.readFacts({ opened: wide.rules });
+      const { rules } = await converge(withTraffic(HTTP), wide.rules);
+      onTestFinished(() => converge(CHECKED, rules));
+      expect(await findDroppedTraffic(director, [HTTP, { ...HTTP, port: 90 }])).toMatchObject([{ port: 90 }]);
+      expect(listFirewallProblems({ ...CHECKED, inbound: [HTTP] }, facts).join()).toContain('would remove');
+    });
+
+    it.runIf(inject('soak')).each([
+      ['a range by a port', { ...HTTP, lastPort: 90 }, HTTP],
+      ['a port by a range', HTTP, { ...HTTP, lastPort: 90 }],
+      ['all ports by one', { ...HTTP, port: null }, HTTP],
+      ['all sources by a peer', { ...SYNC, source: undefined }, SYNC],
+      ['a range of NAT replies by a port', { ...REPLY, lastPort: 90 }, REPLY],
+    ])('replaces %s without a gap, and wants the new rules after every command', async (_, before, after) => {
+      const common = after.lastPort ? before : after;
+      const readRecords = async () =>
+        parseFirewallRecords((await director.sh("sed -n 's/^#: //p' /usr/local/lib/lvsctl/firewall")).split('\n'));
+      let { rules: opened } = await converge(withTraffic(before));
+      const old = opened;
+      onTestFinished(() => converge(CHECKED, opened));
+      const commands = listCommands(withTraffic(after), await director.readFacts({ opened }));
+      for (const command of commands) {
+        await run([command]);
+        if (command.path?.endsWith('/firewall')) opened = await readRecords();
+        expect(await findDroppedTraffic(director, [common])).toEqual([]);
+        const rules = listAcceptRules(withTraffic(after), await director.readFacts({ opened }));
+        expect(rules).toHaveLength(old.length);
+        expect(rules).not.toEqual(old);
+      }
+      const { rules } = await converge(withTraffic(after), opened);
+      expect((await converge(withTraffic(after), rules)).commands).toEqual([]);
+      await converge(CHECKED, rules);
+      expect(await listConfiguration()).toBe('');
     });
 
     it('needs its kernel modules for connections, but only gets a warning if ICMP errors alone need one', async () => {

@@ -11,7 +11,7 @@ import {
 } from './desired-host.ts';
 import { renderDirectorScript } from './director-boot-script.ts';
 import { hasUnconfinedCommand } from './director-commands.ts';
-import { isFirewalldRule, renderFirewallScript } from './firewall-script.ts';
+import { buildFirewallScriptFile, isFirewalldRule } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
 import { renderModuleOptions, renderModulesFile } from './kernel-modules-file.ts';
 import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile } from './managed-file.ts';
@@ -92,7 +92,7 @@ function buildDirectorFiles(
 
 function buildFirewallFiles(acceptRules: readonly FirewallAcceptRule[], digest: Digest): ManagedFile[] {
   if (acceptRules.length === 0) return [];
-  const script = createManagedFile(MANAGED_PATHS.firewallScript, 0o755, renderFirewallScript(acceptRules), digest);
+  const script = buildFirewallScriptFile(acceptRules, digest);
   const unit = createManagedFile(MANAGED_PATHS.firewallUnit, 0o644, renderFirewallUnit(), digest);
   return acceptRules.every(isFirewalldRule) ? [script] : [script, unit];
 }

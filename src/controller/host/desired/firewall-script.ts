@@ -6,7 +6,7 @@
  */
 
 import type { FirewallAcceptRule } from './desired-host.ts';
-import { RECORD_MARK } from './managed-file.ts';
+import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile, RECORD_MARK } from './managed-file.ts';
 
 export const FIREWALLD_PROGRAM = 'firewall-cmd';
 
@@ -21,6 +21,10 @@ export function isFirewalldRule({ program }: FirewallAcceptRule): boolean {
 /** Returns the name of the lvsctl chain that the `base` chain jumps to. */
 export function getAcceptChainName(base: string): string {
   return `lvsctl-${base}`;
+}
+
+export function buildFirewallScriptFile(acceptRules: readonly FirewallAcceptRule[], digest: Digest): ManagedFile {
+  return createManagedFile(MANAGED_PATHS.firewallScript, 0o755, renderFirewallScript(acceptRules), digest);
 }
 
 export function renderFirewallScript(acceptRules: readonly FirewallAcceptRule[]): string {

@@ -15,7 +15,12 @@ import { agentOperation } from './agent-service.ts';
 import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
-import { addFirewalldRules, firewallOperation, removeFirewalldRules } from './firewall/operation.ts';
+import {
+  addFirewalldRules,
+  addReplacingFirewalldRules,
+  firewallOperation,
+  removeFirewalldRules,
+} from './firewall/operation.ts';
 import { ftpHelperOperation } from './ftp-helper.ts';
 import type { Change, Operation, OperationContext, OperationResult } from './host-operation-interface.ts';
 import { kernelModulesOperation } from './kernel-modules.ts';
@@ -40,6 +45,7 @@ const OPERATIONS: readonly Operation[] = [
   hostRouteOperation,
   restoreSysctls,
   tunnelMssOperation,
+  addReplacingFirewalldRules,
   removeFirewalldRules,
   managedFilesOperation,
   ftpHelperOperation,

@@ -10,6 +10,7 @@ import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { type Assessment, assessFilter, needsRule } from './assess-traffic.ts';
 import { canLoad } from './direct-rule-support.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { coversRule } from './rule-coverage.ts';
 import { formatAcceptRule } from './rule-text.ts';
 
 export function listAcceptRules(desired: DesiredHost, facts: HostFacts): FirewallAcceptRule[] {
@@ -28,7 +29,7 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   if (!canOpen(filter, traffic, facts)) return [];
   if (isFirewalld(filter)) {
     return listFirewalldRules(filter, traffic, facts).flatMap(({ rule, isNeeded }) =>
-      isNeeded || includesRule(facts.opened, rule) || narrowsOwnRule(rule, facts) ? [rule] : [],
+      isNeeded || isCoveredByOwnRule(rule, facts) ? [rule] : [],
     );
   }
   const { program, table, base } = filter;
@@ -36,9 +37,12 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
 }
 
-/** The exemption of some ICMP errors looks unnecessary while lvsctl's exemption of all is still active. */
-function narrowsOwnRule(rule: FirewallAcceptRule, { opened }: HostFacts): boolean {
-  return includesRule(opened, { ...rule, rule: rule.rule.replace(/ -m u32 --u32 \S+/, '') });
+/**
+ * Whether a firewalld rule that lvsctl added already does the work of `rule`. The traffic then passes, but only until
+ * lvsctl removes that rule.
+ */
+export function isCoveredByOwnRule(rule: FirewallAcceptRule, { opened }: HostFacts): boolean {
+  return opened.some((own) => coversRule(own, rule));
 }
 
 /** A host that cannot load the rule for ICMP errors gets a warning instead, because its cluster may already be in use. */

@@ -12,11 +12,17 @@ const EXIT = { nameConflict: 26, invalidZone: 112, invalidPolicy: 140, notInstal
 /**
  * Returns the commands that add rules. lvsctl reads only the active rules, so a file tells the next run to repeat the
  * commands if they were interrupted.
+ * @param recording - the commands that record the rules on the host, unless they are already recorded
  */
-export function buildAddCommands(rules: readonly FirewallAcceptRule[], hasPolicy: boolean): Command[] {
+export function buildAddCommands(
+  rules: readonly FirewallAcceptRule[],
+  hasPolicy: boolean,
+  recording: readonly Command[] = [],
+): Command[] {
   if (rules.length === 0) return [];
   return [
     { kind: 'write', path: FIREWALLD_PENDING_FILE, content: '', mode: 0o600 },
+    ...recording,
     ...listAdditions(rules, hasPolicy).flat(),
     { kind: 'remove', path: FIREWALLD_PENDING_FILE },
   ];

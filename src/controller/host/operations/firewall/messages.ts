@@ -3,7 +3,7 @@ import { getFamily } from '../../../../model/address.ts';
 import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { assessWithoutManagedRules, canOpen, includesRule, listRules } from './accept-rules.ts';
+import { assessWithoutManagedRules, canOpen, isCoveredByOwnRule, listRules } from './accept-rules.ts';
 import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
 import type { Assessment } from './assess-traffic.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
@@ -58,7 +58,7 @@ function listManagedFirewalldProblems(inbound: DesiredHost['inbound'], facts: Ho
     .filter(isFirewalld)
     .flatMap((filter) =>
       assessWithoutManagedRules(filter, inbound, facts).filter(({ traffic }) =>
-        listFirewalldRules(filter, traffic, facts).some(({ rule }) => includesRule(facts.opened, rule)),
+        listFirewalldRules(filter, traffic, facts).some(({ rule }) => isCoveredByOwnRule(rule, facts)),
       ),
     );
   if (dependent.length === 0) return [];

@@ -5,13 +5,19 @@
 
 import type { Command } from '../../../transport/shell/command.ts';
 import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
-import { buildCloseArguments, isFirewalldRule } from '../../desired/firewall-script.ts';
+import { buildCloseArguments, buildFirewallScriptFile, isFirewalldRule } from '../../desired/firewall-script.ts';
 import { FIREWALL_UNIT } from '../../desired/firewall-unit.ts';
 import { MANAGED_PATHS } from '../../desired/managed-file.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { type Change, type Operation, runCommand, toOperationResult } from '../host-operation-interface.ts';
-import { canOpen, includesRule, listAcceptRules } from './accept-rules.ts';
+import {
+  type Change,
+  type Operation,
+  type OperationResult,
+  runCommand,
+  toOperationResult,
+} from '../host-operation-interface.ts';
+import { canOpen, includesRule, isCoveredByOwnRule, listAcceptRules } from './accept-rules.ts';
 import { assessFilter } from './assess-traffic.ts';
 import { buildAddCommands, buildRemoveCommands, needsReload } from './firewalld-commands.ts';
 import { hasFirewalldPolicy, isFirewalld } from './firewalld-rules.ts';
@@ -24,6 +30,7 @@ export const firewallOperation: Operation = {
     const changes = [
       ...describeAdditions(
         missing,
+        facts,
         hasLostRules(desired, facts, (filter) => !isFirewalld(filter)),
       ),
       ...obsolete.map(describeRemoval),
@@ -49,20 +56,47 @@ export const firewallOperation: Operation = {
 export const addFirewalldRules: Operation = {
   name: 'firewalld',
   decide(desired, facts) {
-    const { rules, missing } = compareRules(desired, facts, isFirewalldRule);
-    const isPending = facts.firewallSupport?.isFirewalldPending && facts.firewall.filters.some(isFirewalld);
-    const isIncomplete = rules.length > 0 && (isPending === true || hasLostRules(desired, facts, isFirewalld));
-    const added = isIncomplete ? rules : missing;
-    const hasPolicy = hasFirewalldPolicy(facts.firewall.filters);
-    const reload: Change = {
-      sign: '~',
-      what: 'firewalld reloaded',
-      why: 'for a new policy; rules that are not permanent are lost',
-    };
-    const changes = [...describeAdditions(missing, isIncomplete), ...(needsReload(added, hasPolicy) ? [reload] : [])];
-    return toOperationResult(changes, buildAddCommands(added, hasPolicy), 'no rule is missing');
+    if (compareRules(desired, facts, isFirewalldRule).obsolete.length > 0)
+      return { nothing: 'no further rule is missing' };
+    return decideFirewalldAdditions(desired, facts, []);
   },
 };
+
+/**
+ * Adds the missing firewalld rules earlier if others are obsolete, because traffic may depend on an obsolete rule until
+ * its replacement has loaded. In the meantime, the firewall script records both.
+ */
+export const addReplacingFirewalldRules: Operation = {
+  name: 'replacing firewalld rules',
+  decide(desired, facts, { digest }) {
+    const { missing, obsolete } = compareRules(desired, facts, isFirewalldRule);
+    if (obsolete.length === 0) return { nothing: 'none' };
+    const script = buildFirewallScriptFile([...facts.opened, ...missing], digest);
+    return decideFirewalldAdditions(desired, facts, missing.length > 0 ? [{ kind: 'write', ...script }] : []);
+  },
+};
+
+function decideFirewalldAdditions(
+  desired: DesiredHost,
+  facts: HostFacts,
+  recording: readonly Command[],
+): OperationResult {
+  const { rules, missing } = compareRules(desired, facts, isFirewalldRule);
+  const isPending = facts.firewallSupport?.isFirewalldPending && facts.firewall.filters.some(isFirewalld);
+  const isIncomplete = rules.length > 0 && (isPending === true || hasLostRules(desired, facts, isFirewalld));
+  const added = isIncomplete ? rules : missing;
+  const hasPolicy = hasFirewalldPolicy(facts.firewall.filters);
+  const reload: Change = {
+    sign: '~',
+    what: 'firewalld reloaded',
+    why: 'for a new policy; rules that are not permanent are lost',
+  };
+  const changes = [
+    ...describeAdditions(missing, facts, isIncomplete),
+    ...(needsReload(added, hasPolicy) ? [reload] : []),
+  ];
+  return toOperationResult(changes, buildAddCommands(added, hasPolicy, recording), 'no rule is missing');
+}
 
 /** Removes obsolete firewalld rules. It runs before the firewall script, which records those rules, is rewritten. */
 export const removeFirewalldRules: Operation = {
@@ -97,7 +131,7 @@ function hasLostRules(
   );
 }
 
-function describeAdditions(missing: readonly FirewallAcceptRule[], isIncomplete: boolean): Change[] {
+function describeAdditions(missing: readonly FirewallAcceptRule[], facts: HostFacts, isIncomplete: boolean): Change[] {
   if (missing.length === 0 && isIncomplete)
     return [
       {
@@ -106,7 +140,12 @@ function describeAdditions(missing: readonly FirewallAcceptRule[], isIncomplete:
         why: 'the rules that lvsctl added are missing, or another rule drops the traffic first',
       },
     ];
-  return missing.map((rule) => ({ sign: '+', what: describeRule(rule), why: 'currently blocked' }));
+  return missing.map((rule) => ({
+    sign: '+',
+    what: describeRule(rule),
+    why:
+      isFirewalldRule(rule) && isCoveredByOwnRule(rule, facts) ? 'allowed only by a wider rule' : 'currently blocked',
+  }));
 }
 
 function describeRemoval(rule: FirewallAcceptRule): Change {
