@@ -5,15 +5,12 @@ import { renderFirewallScript } from '../../src/controller/host/desired/firewall
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
 import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
 import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
+import { addOtherShares } from '../../src/controller/host/operations/cluster-shares.ts';
 import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
 import { assessFilter } from '../../src/controller/host/operations/firewall/assess-traffic.ts';
 import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
-import {
-  addFirewalldRules,
-  addReplacingFirewalldRules,
-  removeFirewalldRules,
-} from '../../src/controller/host/operations/firewall/operation.ts';
 import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
+import { planHostChanges } from '../../src/controller/host/operations/host-changes.ts';
 import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
@@ -195,8 +192,8 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
 
     const listCommands = (desired, facts) =>
-      [addReplacingFirewalldRules, removeFirewalldRules, addFirewalldRules].flatMap(
-        (operation) => operation.decide(desired, facts, CONTEXT).commands ?? [],
+      planHostChanges(desired, facts, CONTEXT).steps.flatMap(({ name, commands }) =>
+        name.includes('firewalld') ? commands : [],
       );
 
     /** Runs the commands that an apply would run, and returns the rules that it would record. */
@@ -259,6 +256,19 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       onTestFinished(() => converge(CHECKED, rules));
       expect(await findDroppedTraffic(director, [HTTP, { ...HTTP, port: 90 }])).toMatchObject([{ port: 90 }]);
       expect(listFirewallProblems({ ...CHECKED, inbound: [HTTP] }, facts).join()).toContain('would remove');
+    });
+
+    it('warns with check, and does not refuse, if a port is open only by the rules of another cluster', async () => {
+      const other = { ...withTraffic({ ...HTTP, lastPort: 90 }), cluster: 'other' };
+      const { rules: opened } = await converge(other);
+      onTestFinished(() => converge(CHECKED, opened));
+      const { shares } = addOtherShares(other, await director.readFacts({ opened }));
+      const facts = await director.readFacts({ opened, shares });
+      const checked = { ...CHECKED, inbound: [HTTP] };
+      expect(listCommands(checked, facts)).toEqual([]);
+      expect(listFirewallProblems(checked, facts)).toEqual([]);
+      expect(listFirewallWarnings(checked, facts)).toEqual([expect.stringContaining('belong to the cluster other')]);
+      expect(listFirewallWarnings(withTraffic(HTTP), facts)).toEqual([]);
     });
 
     it.runIf(inject('soak')).each([

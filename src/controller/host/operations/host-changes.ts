@@ -1,7 +1,8 @@
 /**
  * Compares a host's current state with its desired state, and computes the commands that remove the differences. The
  * commands must run in this order:
- * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that lists both.
+ * 1. Removals. VIPs are removed first, then their ARP sysctls, and then the file that lists both. A firewalld rule
+ *    is removed only after its replacement has loaded.
  * 2. Additions. Tunnels and their sysctls are added before VIPs.
  * 3. Changes to systemd services.
  */

@@ -10,7 +10,7 @@ import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { type Assessment, assessFilter, needsRule } from './assess-traffic.ts';
 import { canLoad } from './direct-rule-support.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
-import { coversRule } from './rule-coverage.ts';
+import { isCovered } from './rule-coverage.ts';
 import { formatAcceptRule } from './rule-text.ts';
 
 export function listAcceptRules(desired: DesiredHost, facts: HostFacts): FirewallAcceptRule[] {
@@ -28,21 +28,14 @@ export function listRules(filter: PacketFilter, assessment: Assessment, facts: H
   const { traffic, verdict } = assessment;
   if (!canOpen(filter, traffic, facts)) return [];
   if (isFirewalld(filter)) {
+    // Traffic that passes by a rule of lvsctl still needs a rule, because lvsctl may be about to remove that one.
     return listFirewalldRules(filter, traffic, facts).flatMap(({ rule, isNeeded }) =>
-      isNeeded || isCoveredByOwnRule(rule, facts) ? [rule] : [],
+      isNeeded || isCovered(rule, facts.opened) ? [rule] : [],
     );
   }
   const { program, table, base } = filter;
   const rule = { program, table, base, rule: formatAcceptRule(program, traffic) };
   return needsRule(assessment) || (verdict !== 'open' && includesRule(facts.opened, rule)) ? [rule] : [];
-}
-
-/**
- * Whether a firewalld rule that lvsctl added already does the work of `rule`. The traffic then passes, but only until
- * lvsctl removes that rule.
- */
-export function isCoveredByOwnRule(rule: FirewallAcceptRule, { opened }: HostFacts): boolean {
-  return opened.some((own) => coversRule(own, rule));
 }
 
 /** A host that cannot load the rule for ICMP errors gets a warning instead, because its cluster may already be in use. */

@@ -1,26 +1,28 @@
 /** Tells the operator which required traffic a firewall drops or may drop, with the commands that allow it. */
 import { getFamily } from '../../../../model/address.ts';
-import type { DesiredHost } from '../../desired/desired-host.ts';
+import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { assessWithoutManagedRules, canOpen, isCoveredByOwnRule, listRules } from './accept-rules.ts';
+import { listOtherShares } from '../cluster-shares.ts';
+import { assessWithoutManagedRules, canOpen, listRules } from './accept-rules.ts';
 import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
 import type { Assessment } from './assess-traffic.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { isCovered } from './rule-coverage.ts';
 import { describeTraffic } from './rule-text.ts';
 
 /**
  * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,
  * because an apply with `check` removes them.
  */
-export function listFirewallProblems({ inbound }: DesiredHost, facts: HostFacts): string[] {
+export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): string[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
-    const blocked = listBlocked(filter, inbound, facts);
+    const blocked = listBlocked(filter, desired.inbound, facts);
     if (blocked.every(({ traffic }) => traffic.icmpError)) return [];
     const problem = `the firewall (${formatFilterName(filter)}) blocks required traffic: ${describeAll(blocked)}. Set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`;
     return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
   });
-  return [...problems, ...listManagedFirewalldProblems(inbound, facts)];
+  return [...problems, ...listManagedFirewalldProblems(desired, facts)];
 }
 
 /** The words by which `doctor` recognizes a warning that makes clients fail. */
@@ -53,18 +55,44 @@ function withAdvice(problem: string, { text, commands }: Advice): string {
  * Reports traffic that depends on firewalld rules that lvsctl added and is about to remove. firewalld does not show who
  * added a rule, so the normal assessment considers this traffic allowed.
  */
-function listManagedFirewalldProblems(inbound: DesiredHost['inbound'], facts: HostFacts): string[] {
-  const dependent = facts.firewall.filters
-    .filter(isFirewalld)
-    .flatMap((filter) =>
-      assessWithoutManagedRules(filter, inbound, facts).filter(({ traffic }) =>
-        listFirewalldRules(filter, traffic, facts).some(({ rule }) => isCoveredByOwnRule(rule, facts)),
-      ),
-    );
+function listManagedFirewalldProblems(desired: DesiredHost, facts: HostFacts): string[] {
+  const kept = listOtherShares(desired, facts).flatMap(({ opened }) => opened);
+  const dependent = listFirewalldTraffic(
+    desired,
+    facts,
+    (rule) => isCovered(rule, facts.opened) && !isCovered(rule, kept),
+  );
   if (dependent.length === 0) return [];
   return [
     `apply would remove the firewalld rules that lvsctl added for ${describeAll(dependent)}. Keep \`firewall: manage\`, or add your own rules and apply once with \`firewall: ignore\`.`,
   ];
+}
+
+/** With `firewall: check`, a cluster records no rules, so another cluster can remove a rule that both depend on. */
+function listBorrowedRuleWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+  if (desired.opens) return [];
+  return listOtherShares(desired, facts).flatMap(({ cluster, opened }) => {
+    const dependent = listFirewalldTraffic(desired, facts, (rule) => isCovered(rule, opened));
+    if (dependent.length === 0) return [];
+    return [
+      `the firewalld rules that allow ${describeAll(dependent)} belong to the cluster ${cluster}, and lvsctl removes them when that cluster no longer needs them. Set \`firewall: manage\` to keep them for this cluster too.`,
+    ];
+  });
+}
+
+/** Lists the required traffic for which firewalld needs a rule that `matches` accepts. */
+function listFirewalldTraffic(
+  { inbound }: DesiredHost,
+  facts: HostFacts,
+  matches: (rule: FirewallAcceptRule) => boolean,
+): Assessment[] {
+  return facts.firewall.filters
+    .filter(isFirewalld)
+    .flatMap((filter) =>
+      assessWithoutManagedRules(filter, inbound, facts).filter(({ traffic }) =>
+        listFirewalldRules(filter, traffic, facts).some(({ rule }) => matches(rule)),
+      ),
+    );
 }
 
 export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): string[] {
@@ -81,7 +109,13 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
     const message = `the firewall (${formatFilterName(filter)}) may block ${describeAll(unknown)}. It accepts this traffic only from some sources or interfaces, or it has a rule that lvsctl does not understand. If that is intended, set \`firewall: ignore\`.`;
     return [withAdvice(message, adviseAllowing(filter, unknown, facts))];
   });
-  return [...unreadable, ...listIcmpWarnings(desired, facts), ...doubts, ...listSyncSourceWarnings(desired, facts)];
+  return [
+    ...unreadable,
+    ...listIcmpWarnings(desired, facts),
+    ...doubts,
+    ...listBorrowedRuleWarnings(desired, facts),
+    ...listSyncSourceWarnings(desired, facts),
+  ];
 }
 
 /**

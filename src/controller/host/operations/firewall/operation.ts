@@ -17,10 +17,11 @@ import {
   runCommand,
   toOperationResult,
 } from '../host-operation-interface.ts';
-import { canOpen, includesRule, isCoveredByOwnRule, listAcceptRules } from './accept-rules.ts';
+import { canOpen, includesRule, listAcceptRules } from './accept-rules.ts';
 import { assessFilter } from './assess-traffic.ts';
 import { buildAddCommands, buildRemoveCommands, needsReload } from './firewalld-commands.ts';
 import { hasFirewalldPolicy, isFirewalld } from './firewalld-rules.ts';
+import { isCovered } from './rule-coverage.ts';
 
 /** The rules for iptables and nftables. A script on the host loads them; managed-files.ts has already written it. */
 export const firewallOperation: Operation = {
@@ -143,8 +144,7 @@ function describeAdditions(missing: readonly FirewallAcceptRule[], facts: HostFa
   return missing.map((rule) => ({
     sign: '+',
     what: describeRule(rule),
-    why:
-      isFirewalldRule(rule) && isCoveredByOwnRule(rule, facts) ? 'allowed only by a wider rule' : 'currently blocked',
+    why: isFirewalldRule(rule) && isCovered(rule, facts.opened) ? 'allowed only by a wider rule' : 'currently blocked',
   }));
 }
 

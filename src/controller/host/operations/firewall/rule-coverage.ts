@@ -21,6 +21,11 @@ const FIELDS: readonly RuleField[] = [
   { pattern: /--u32 \S+=(\S+)/, contains: containsPorts },
 ];
 
+/** Whether one of `rules` already does the work of `rule`. */
+export function isCovered(rule: FirewallAcceptRule, rules: readonly FirewallAcceptRule[]): boolean {
+  return rules.some((other) => coversRule(other, rule));
+}
+
 /** Whether `wide` is in the same zone, policy or table as `narrow`, and matches every packet that `narrow` matches. */
 export function coversRule(wide: FirewallAcceptRule, narrow: FirewallAcceptRule): boolean {
   if (wide.program !== narrow.program || wide.table !== narrow.table || wide.base !== narrow.base) return false;
