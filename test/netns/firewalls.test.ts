@@ -231,7 +231,7 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       await director.sh('firewall-cmd --reload');
     });
 
-    it('keeps tracking the ICMP errors of source NAT on a VIP that DR shares', async () => {
+    it.runIf(inject('soak'))('keeps tracking the ICMP errors of source NAT on a VIP that DR shares', async () => {
       const inbound = SHARING_LB1.inbound.filter(({ icmpError, destination }) => icmpError?.quotedPorts && destination);
       const earlier = await converge({ ...LB1, inbound: LB1.inbound.filter(({ icmpError }) => icmpError) });
       const { rules } = await converge({ ...SHARING_LB1, inbound }, earlier.rules);
@@ -258,7 +258,7 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       expect(listFirewallProblems({ ...CHECKED, inbound: [HTTP] }, facts).join()).toContain('would remove');
     });
 
-    it('warns with check, and does not refuse, if a port is open only by the rules of another cluster', async () => {
+    it.runIf(inject('soak'))('only warns with check if the rules of another cluster open a port', async () => {
       const other = { ...withTraffic({ ...HTTP, lastPort: 90 }), cluster: 'other' };
       const { rules: opened } = await converge(other);
       onTestFinished(() => converge(CHECKED, opened));
@@ -306,6 +306,20 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       expect(checkPrograms(SHARING_LB1, facts, null)).toEqual([]);
       expect(JSON.stringify(listAcceptRules(SHARING_LB1, facts))).not.toContain('u32');
       expect(listFirewallWarnings(SHARING_LB1, facts).join()).toMatch(/large answers hang.*module xt_u32/);
+    });
+
+    it.runIf(inject('soak'))('warns before it removes an ICMP rule that the host cannot replace', async () => {
+      const inbound = SHARING_LB1.inbound.filter(({ icmpError, destination }) => icmpError?.quotedPorts && destination);
+      const sharing = { ...SHARING_LB1, inbound };
+      const earlier = { ...LB1, inbound: LB1.inbound.filter(({ icmpError }) => icmpError) };
+      const { rules: opened } = await converge(earlier);
+      onTestFinished(() => converge(CHECKED, opened));
+      expect(listFirewallWarnings(sharing, await director.readFacts({ opened }))).toEqual([]);
+      const facts = await director.readFacts({ opened, firewallSupport: { absentModules: ['xt_u32'] } });
+      expect(listFirewallWarnings(earlier, facts)).toEqual([]);
+      expect(listFirewallWarnings(sharing, facts).join()).toMatch(/after the apply.*large answers hang.*module xt_u32/);
+      await run(listCommands(sharing, facts));
+      expect(await findDroppedTraffic(director, inbound)).not.toEqual([]);
     });
 
     it('gets the permanent rules that an interrupted apply had only loaded', async () => {

@@ -3,10 +3,11 @@ import { getFamily } from '../../../../model/address.ts';
 import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { listOtherShares } from '../cluster-shares.ts';
-import { assessWithoutManagedRules, canOpen, listRules } from './accept-rules.ts';
+import { addOtherShares, listOtherShares } from '../cluster-shares.ts';
+import { assessWithoutManagedRules, canOpen, listAcceptRules, listRules } from './accept-rules.ts';
 import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
 import type { Assessment } from './assess-traffic.ts';
+import { canLoad } from './direct-rule-support.ts';
 import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
 import { describeTraffic } from './rule-text.ts';
@@ -41,6 +42,20 @@ function listIcmpWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): st
     const problem = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(blocked)}, ${LARGE_ANSWERS_HANG}. ${fix}`;
     return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
   });
+}
+
+/** Warns before an apply removes a wide rule for ICMP errors whose narrow replacement the host cannot load. */
+function listLostIcmpWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+  if (!desired.opens) return [];
+  const isLost = (rule: FirewallAcceptRule): boolean =>
+    !canLoad([rule], facts) &&
+    isCovered(rule, facts.opened) &&
+    !isCovered(rule, listAcceptRules(addOtherShares(desired, facts), facts));
+  const lost = listFirewalldTraffic(desired, facts, isLost).filter(({ traffic }) => traffic.icmpError);
+  const filter = facts.firewall.filters.find(isFirewalld);
+  if (lost.length === 0 || filter === undefined) return [];
+  const problem = `after the apply, firewalld will block ${describeAll(lost)}, ${LARGE_ANSWERS_HANG}. Install what the rules need, and apply again.`;
+  return [withAdvice(problem, adviseAllowing(filter, lost, facts))];
 }
 
 function listBlocked(filter: PacketFilter, inbound: DesiredHost['inbound'], facts: HostFacts): Assessment[] {
@@ -112,6 +127,7 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
   return [
     ...unreadable,
     ...listIcmpWarnings(desired, facts),
+    ...listLostIcmpWarnings(desired, facts),
     ...doubts,
     ...listBorrowedRuleWarnings(desired, facts),
     ...listSyncSourceWarnings(desired, facts),
