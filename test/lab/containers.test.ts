@@ -13,6 +13,8 @@ import { expectVerifiedUnderLoad, waitForEndOfHandOver } from './repeated-verifi
 const lab = labForTests({ fresh: true });
 const TOPOLOGY = situationPath('data-path/containers');
 const [DR, NAT] = ['http://10.77.1.130/', 'http://10.77.1.131/'];
+/** What the kernel gives a host with more than 1 GB. A lab machine gets 2,048 entries, enough for 17 connections/s. */
+const SIZE_CONNTRACK = 'sysctl -qw net.netfilter.nf_conntrack_max=65536';
 
 /** The unit has Docker's name and order, and refuses to start before the host has the address that it publishes. */
 function startContainer(machine: Machine, rules: string, address: string) {
@@ -33,6 +35,7 @@ set -e
 ip -o address | grep -qF ' ${address}/'
 ${buildContainerScript()}
 ${rules}
+${SIZE_CONNTRACK}
 exec ip netns exec app python3 -c '${server}'
 SCRIPT
 printf '%s\\n' '[Unit]' After=network.target '[Service]' 'ExecStart=/bin/sh /etc/container.sh' '[Install]' WantedBy=multi-user.target >/etc/systemd/system/docker.service
@@ -145,6 +148,17 @@ it('a SYN flood beside served clients is a warning, and the last line counts it'
   console.log(stdout);
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining('or this is a SYN flood')]);
   expect(stdout.split('\n').at(-1)).toMatch(/^no problems found in paths, but \d+ warnings?$/);
+});
+
+it('doctor names a realserver whose conntrack table is nearly full', async () => {
+  await sh(lab(), 'web3', 'conntrack -F');
+  await startFarRequests(lab(), NAT, { count: 600, intervalMs: 40, timeoutMs: 5_000 }).report;
+  // Some entries stay free, because a full table drops SSH too.
+  const limit = '$(($(conntrack -C) + 80))';
+  await inject('web3', `sysctl -qw net.netfilter.nf_conntrack_max=${limit}`, SIZE_CONNTRACK);
+  const { exitCode, stdout } = await doctor();
+  console.log(stdout);
+  expect([exitCode, stdout]).toEqual([2, expect.stringContaining('the conntrack table on web3 is nearly full')]);
 });
 
 it('destroy removes the rules for published ports, and keeps those of the container', async () => {

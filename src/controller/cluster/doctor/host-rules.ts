@@ -15,6 +15,7 @@ export function diagnoseHosts({ hosts }: ClusterEvidence): Finding[] {
     ...hosts.flatMap((host) => [
       ...diagnosePlanProblems(host),
       ...diagnoseDrift(host),
+      ...diagnoseConntrack(host),
       ...diagnoseCapacity(host),
       ...diagnoseDisks(host),
     ]),
@@ -140,25 +141,31 @@ function diagnoseDisks({ host, read }: HostEvidence): Finding[] {
 
 const CONNTRACK_WARNING_FRACTION = 0.8;
 
+/** A realserver tracks connections too if it has containers or a stateful firewall. A full table drops new ones. */
+function diagnoseConntrack({ host, read }: HostEvidence): Finding[] {
+  const tracked = read?.vitals.tracked;
+  if (!tracked || tracked.count <= tracked.most * CONNTRACK_WARNING_FRACTION) return [];
+  return [
+    {
+      step: 'host',
+      severity: 'problem',
+      host,
+      service: null,
+      what: `the conntrack table on ${host} is nearly full`,
+      seen: `nf_conntrack_count is ${tracked.count} of ${tracked.most}`,
+      mend: [
+        `ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`,
+        `to keep it after a reboot, add nf_conntrack to a file in /etc/modules-load.d and set the value in the sysctl map of ${host} in the topology`,
+      ],
+    },
+  ];
+}
+
 function diagnoseCapacity({ host, wanted, read }: HostEvidence): Finding[] {
   if (wanted.director === null || read === null) return [];
-  const { tracked, interfaces } = read.vitals;
   const base = { step: 'host', severity: 'problem', host, service: null } as const;
-  const lroInterfaces = Object.entries(interfaces).filter(([, { largeReceive }]) => largeReceive === true);
+  const lroInterfaces = Object.entries(read.vitals.interfaces).filter(([, { largeReceive }]) => largeReceive === true);
   return [
-    ...(tracked !== null && tracked.count > tracked.most * CONNTRACK_WARNING_FRACTION
-      ? [
-          {
-            ...base,
-            what: `the conntrack table on ${host} is nearly full`,
-            seen: `nf_conntrack_count is ${tracked.count} of ${tracked.most}`,
-            mend: [
-              `ssh ${host} sysctl -w net.netfilter.nf_conntrack_max=${tracked.most * 2}`,
-              `to keep it after a reboot, add nf_conntrack to a file in /etc/modules-load.d and set the value in the sysctl map of ${host} in the topology`,
-            ],
-          },
-        ]
-      : []),
     ...lroInterfaces.map(([name]) => ({
       ...base,
       what: `${name} on ${host} merges incoming packets (LRO), which makes them too large to forward`,

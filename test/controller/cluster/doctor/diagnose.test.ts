@@ -261,6 +261,11 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     /^host: the conntrack table on lb1 is nearly full → ssh lb1 sysctl -w net\.netfilter\.nf_conntrack_max=2000$/,
   ],
   [
+    'a nearly full conntrack table on a realserver',
+    { web1: { vitals: (vitals) => ({ ...vitals, tracked: { count: 1_979, most: 2_048 } }) } },
+    /^host: the conntrack table on web1 is nearly full → ssh web1 sysctl -w net\.netfilter\.nf_conntrack_max=4096$/,
+  ],
+  [
     'a smaller MTU',
     {
       web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },
