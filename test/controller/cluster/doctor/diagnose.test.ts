@@ -3,7 +3,7 @@
  * else.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts';
@@ -332,6 +332,14 @@ it('reports the fault of a realserver once, and as a problem even if the realser
       mend: ['start it'],
     },
   ]);
+});
+
+const CONNTRACK_MAX = '/proc/sys/net/netfilter/nf_conntrack_max';
+
+it.runIf(existsSync(CONNTRACK_MAX))('reads the size of the conntrack table from the kernel', () => {
+  const script = diagnosticsFact.script({ vips: [], folders: [] });
+  const { tracked } = diagnosticsFact.parse(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
+  expect(tracked).toEqual({ count: expect.any(Number), most: Number(readFileSync(CONNTRACK_MAX, 'utf8')) });
 });
 
 it('reads the free space from df', () => {
