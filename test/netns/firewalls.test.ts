@@ -327,7 +327,7 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       const before = await director.readFacts();
       const rules = listAcceptRules(desired, before);
       onTestFinished(() => converge(CHECKED, rules));
-      await run(addFirewalldRules.decide(desired, before).commands.slice(0, 2));
+      await run(listCommands(desired, before).slice(0, 2));
       expect(await listConfiguration()).toBe('');
       await converge(desired, rules);
       expect(await listConfiguration()).toContain('rule');
