@@ -27,7 +27,8 @@ function monotonicMs(): number {
 function setTimer(atMs: number, fn: () => void): () => void {
   let handle: NodeJS.Timeout;
   const arm = (): void => {
-    const delayMs = Math.max(0, atMs - monotonicMs());
+    // setTimeout rounds a fraction down, which would make the timer up to another millisecond early.
+    const delayMs = Math.max(0, Math.ceil(atMs - monotonicMs()));
     handle = setTimeout(delayMs > MAX_TIMEOUT_MS ? arm : fn, Math.min(delayMs, MAX_TIMEOUT_MS));
   };
   arm();
