@@ -144,7 +144,8 @@ const CONNTRACK_WARNING_FRACTION = 0.8;
 /** A realserver tracks connections too if it has containers or a stateful firewall. A full table drops new ones. */
 function diagnoseConntrack({ host, read }: HostEvidence): Finding[] {
   const tracked = read?.vitals.tracked;
-  if (!tracked || tracked.count <= tracked.most * CONNTRACK_WARNING_FRACTION) return [];
+  // An nf_conntrack_max of 0 means no limit.
+  if (!tracked || tracked.most === 0 || tracked.count <= tracked.most * CONNTRACK_WARNING_FRACTION) return [];
   return [
     {
       step: 'host',

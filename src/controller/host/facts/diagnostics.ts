@@ -65,7 +65,7 @@ for f in /sys/class/net/*/address; do
   echo "interface $i $m $t $r $o"
 done
 c=/proc/sys/net/netfilter/nf_conntrack
-# The read of dash gets only the first digit of a number in /proc/sys.
+# In dash, the read command gets only the first digit of a number in /proc/sys.
 [ ! -r "\${c}_count" ] || echo "tracked $(cat "\${c}_count") $(cat "\${c}_max")"
 ip -4 route show default 2>/dev/null | while read -r a b; do echo "route $b"; done
 for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ping -c 1 -W 1 "$a" >/dev/null 2>&1 & done

@@ -334,6 +334,10 @@ it('reports the fault of a realserver once, and as a problem even if the realser
   ]);
 });
 
+it('accepts a conntrack table without a limit', () => {
+  expect(found({ web1: { vitals: (vitals) => ({ ...vitals, tracked: { count: 900, most: 0 } }) } })).toEqual([]);
+});
+
 const CONNTRACK_MAX = '/proc/sys/net/netfilter/nf_conntrack_max';
 
 it.runIf(existsSync(CONNTRACK_MAX))('reads the size of the conntrack table from the kernel', () => {
