@@ -78,3 +78,19 @@ it('ipvsadm -R accepts the output of export, and ipvsadm -S prints the same rule
     expect(table.trim().split('\n').sort()).toEqual(stdout.trim().split('\n').sort());
   }
 });
+
+it('doctor says what it could not check on a host where df hangs', async () => {
+  await sh(
+    lab(),
+    'lb2',
+    String.raw`printf '#!/bin/sh\nexec sleep 25\n' >/usr/local/bin/df; chmod +x /usr/local/bin/df`,
+  );
+  try {
+    const { stdout } = await lvsctl(lab(), ['doctor', DR]);
+    expect(stdout.split('\n').filter((line) => line.includes('conntrack table'))).toEqual([
+      expect.stringMatching(/^\? not verified: cannot check the disks, .* on lb2: .*20 s/),
+    ]);
+  } finally {
+    await sh(lab(), 'lb2', 'rm /usr/local/bin/df');
+  }
+});

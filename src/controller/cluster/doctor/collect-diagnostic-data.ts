@@ -10,11 +10,9 @@ import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { hasSeveralPorts } from '../../../model/config/listeners.ts';
-import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
-import { diagnosticsFact } from '../../host/facts/diagnostics.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
@@ -26,13 +24,7 @@ import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
-
-const TIMEOUT_MS = 20_000;
-/**
- * The maximum age of the agent events that the diagnosis uses. These events reveal problems that the agent has already
- * corrected.
- */
-const RECENT_MS = 600_000;
+import { fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
 
 /** The folders in which the agent stores its state. */
 const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
@@ -45,7 +37,7 @@ export async function collectEvidence(
 ): Promise<ClusterEvidence> {
   const { hostSnapshots, shared } = view;
   const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
-  const [hosts, names, verification] = await Promise.all([
+  const [readings, names, verified] = await Promise.all([
     Promise.all(
       hostSnapshots.flatMap((snapshot) => {
         const plan = plans.get(snapshot.target.wanted.host);
@@ -55,6 +47,8 @@ export async function collectEvidence(
     resolveDnsNames(config),
     verify(config, view, service),
   ]);
+  const hosts = readings.map(({ value }) => value);
+  const verification = [...verified, ...readings.flatMap(({ unverified }) => unverified)];
   // This comes last, because a NAT on the way may make the test connections look like served clients.
   return { config, hosts, names, answers: await probeListeners(config), verification };
 }
@@ -88,16 +82,14 @@ const NO_DIRECTOR = toFinding(null, {
   message: 'the state and the paths of the cluster were not verified, because no director is selected',
 });
 
-type ReachableSnapshot = Extract<HostSnapshot, { readonly facts: unknown }>;
-
 async function collectHostEvidence(
   snapshot: HostSnapshot,
   plan: HostPlan,
   { config, shared, hostSnapshots }: ClusterSnapshot,
-): Promise<HostEvidence> {
+): Promise<HostReading<HostEvidence>> {
   const { wanted } = snapshot.target;
   const base = { host: wanted.host, wanted, plan };
-  if (!('facts' in snapshot)) return { ...base, read: null };
+  if (!('facts' in snapshot)) return { value: { ...base, read: null }, unverified: [] };
   const { facts, connection } = snapshot;
   const own = facts.network.addresses.map(({ address }) => address);
   const managedVips = wanted.director?.vips.map(({ address }) => address);
@@ -109,13 +101,11 @@ async function collectHostEvidence(
   ];
   const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
   const folders = wanted.director === null ? [] : AGENT_FOLDERS;
-  const steps = [{ name: diagnosticsFact.name, text: diagnosticsFact.script({ vips, folders }) }];
-  const [output, events] = await Promise.all([
-    connection.runScript(steps, { timeoutMs: TIMEOUT_MS }).then(
-      (result) => result.steps[0]?.stdout ?? '',
-      () => '',
-    ),
-    facts.agent?.state ? fetchRecentEvents(snapshot) : [],
+  const [vitals, events] = await Promise.all([
+    readDiagnostics(wanted, connection, { vips, folders }),
+    facts.agent?.state
+      ? fetchRecentEvents(createAgentClient(wanted.host, createDialer(connection)))
+      : { value: [], unverified: [] },
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
   // Omit the plan's path warnings, because the verification reports the same faults as problems.
@@ -124,30 +114,15 @@ async function collectHostEvidence(
     hostSnapshots.filter(({ target }) => target.wanted.director !== null),
   );
   const warnings = plan.warnings.filter((warning) => !repeated.includes(warning));
+  const read = { facts, vitals: vitals.value, differences, events: events.value };
   return {
-    ...base,
-    plan: { ...plan, warnings },
-    read: { facts, vitals: diagnosticsFact.parse(output), differences, events },
+    value: { ...base, plan: { ...plan, warnings }, read },
+    unverified: [...vitals.unverified, ...events.unverified],
   };
 }
 
 function listUnmanagedRips({ realservers }: Config, { onLink }: DesiredHost): Address[] {
   return realservers.flatMap(({ unmanaged, rips }) => (unmanaged ? rips.filter((rip) => onLink.includes(rip)) : []));
-}
-
-async function fetchRecentEvents({ target, connection }: ReachableSnapshot): Promise<AgentEvent[]> {
-  const client = createAgentClient(target.wanted.host, createDialer(connection));
-  const events: AgentEvent[] = [];
-  try {
-    for await (const line of client.stream('/v1/events', { signal: AbortSignal.timeout(TIMEOUT_MS) })) {
-      const event = agentEvent.safeParse(line);
-      if (event.success) events.push(event.data);
-    }
-  } catch {
-    // The event stream failed or ended. Continue with the events received so far.
-  }
-  const newest = events.at(-1)?.at ?? 0;
-  return events.filter(({ at }) => at >= Math.max(newest, Date.now()) - RECENT_MS);
 }
 
 async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names']> {

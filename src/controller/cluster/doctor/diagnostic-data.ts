@@ -45,6 +45,6 @@ export interface ClusterEvidence {
   /** For each DNS name, the addresses that it resolves to on the controller, or the error. */
   readonly names: Readonly<Record<string, readonly string[] | string>>;
   readonly answers: readonly ListenerProbe[];
-  /** The result of the state and path verification. */
+  /** The result of the state and path verification, and the host checks that could not run. */
   readonly verification: readonly VerificationFinding[];
 }
