@@ -22,11 +22,12 @@ export async function readDiagnostics(
   connection: Pick<Connection, 'runScript'>,
   query: DiagnosticsQuery,
 ): Promise<HostReading<HostDiagnostics>> {
+  const subject = director === null ? { realserver: host } : { director: host };
   const fail = (cause: string): HostReading<HostDiagnostics> => ({
     value: diagnosticsFact.parse(''),
     unverified: [
       toUnverified(
-        director === null ? { realserver: host } : { director: host },
+        subject,
         'host.diagnostics_not_read',
         `cannot check the disks, conntrack table, interfaces and ARP answers on ${host}: ${cause}`,
         `check the load on ${host} and that df, ss and ip answer there, then run lvsctl doctor again`,
@@ -38,7 +39,16 @@ export async function readDiagnostics(
     const [result] = (await connection.runScript([step], { timeoutMs: TIMEOUT_MS })).steps;
     if (result?.exitCode !== 0) return fail(`a command failed: ${result?.stderr.trim().slice(0, 200) || 'no message'}`);
     if (result.truncated) return fail('the output is too long');
-    return { value: diagnosticsFact.parse(result.stdout), unverified: [] };
+    const value = diagnosticsFact.parse(result.stdout);
+    const unverified = value.unmeasuredFolders.map((folder) =>
+      toUnverified(
+        subject,
+        'host.disk_not_read',
+        `cannot check the free space of ${folder} on ${host}: df gave no result`,
+        `to see the error, run on ${host}: df -Pk ${folder}`,
+      ),
+    );
+    return { value, unverified };
   } catch (error) {
     return fail(describeError(error));
   }
@@ -69,11 +79,11 @@ export async function fetchRecentEvents(
 }
 
 function toUnverified(
-  host: { readonly director: string } | { readonly realserver: string },
+  subject: { readonly director: string } | { readonly realserver: string },
   code: string,
   message: string,
   hint: string,
 ): VerificationFinding {
-  const subject = { director: null, instance: null, service: null, realserver: null, ...host };
-  return { code, severity: 'not-verified', ...subject, message, hints: [hint] };
+  const noSubject = { director: null, instance: null, service: null, realserver: null };
+  return { code, severity: 'not-verified', ...noSubject, ...subject, message, hints: [hint] };
 }

@@ -31,6 +31,8 @@ export interface HostDiagnostics {
   /** Device of the IPv4 default route. */
   readonly defaultDevice: string | null;
   readonly disks: readonly DiskUsage[];
+  /** The folders that exist, but whose free space df did not report. */
+  readonly unmeasuredFolders: readonly string[];
 }
 
 /** The space or the inodes of the file system that holds a folder. */
@@ -53,6 +55,7 @@ export const diagnosticsFact: Fact<DiagnosticsQuery, HostDiagnostics> = {
   name: 'vitals',
   script: ({ vips, folders }) => `${listeningSocketsFact.script(null)}
 for d in ${folders.map((folder) => quote(folder)).join(' ')}; do
+  [ ! -d "$d" ] || echo "folder $d"
   for n in k i; do df -P "-$n" "$d" 2>/dev/null | while read -r v; do echo "disk $n $d $v"; done; done
 done
 for f in /sys/class/net/*/address; do
@@ -75,9 +78,12 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
   parse(printed) {
     const lines = splitNonEmptyLines(printed);
     const [, count, most] = /^tracked (\d+) (\d+)$/m.exec(printed) ?? [];
+    const disks = lines.flatMap(parseDiskLine);
+    const existingFolders = lines.flatMap((line) => /^folder (\S+)$/.exec(line)?.[1] ?? []);
     return {
       listening: listeningSocketsFact.parse(printed),
-      disks: lines.flatMap(parseDiskLine),
+      disks,
+      unmeasuredFolders: existingFolders.filter((folder) => !disks.some((disk) => disk.folder === folder)),
       interfaces: Object.fromEntries(lines.flatMap(parseInterfaceLine)),
       tracked: count === undefined ? null : { count: Number(count), most: Number(most) },
       neighbours: Object.fromEntries(

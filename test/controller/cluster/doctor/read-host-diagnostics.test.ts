@@ -1,3 +1,4 @@
+import { execaSync } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { fetchRecentEvents, readDiagnostics } from '../../../../src/controller/cluster/doctor/read-host-diagnostics.ts';
 
@@ -14,6 +15,18 @@ describe('the diagnostics of a host', () => {
       value: { tracked: { count: 7, most: 64 } },
       unverified: [],
     });
+  });
+
+  it.each([
+    ['works', '', []],
+    ['fails', 'df() { return 1; }', ['cannot check the free space of /dev on web1: df gave no result']],
+  ])('name the existing folders that were not measured if df %s', async (_, prelude, messages) => {
+    const shell = {
+      runScript: ([{ text }]) =>
+        answering({ stdout: execaSync('sh', ['-c', `${prelude}\n${text}`]).stdout }).runScript(),
+    };
+    const { unverified } = await readDiagnostics(WEB1, shell, { vips: [], folders: ['/dev', '/no-such-folder'] });
+    expect(unverified.map(({ message }) => message)).toEqual(messages);
   });
 
   it.each([
