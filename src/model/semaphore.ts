@@ -49,13 +49,3 @@ export function createSemaphore(limit: number): Semaphore {
     },
   };
 }
-
-/** Runs `work` on every item, at most `limit` at a time. Returns the settled results in item order. */
-export function mapSettledWithLimit<T, R>(
-  items: readonly T[],
-  limit: number,
-  work: (item: T) => Promise<R>,
-): Promise<PromiseSettledResult<R>[]> {
-  const semaphore = createSemaphore(limit);
-  return Promise.allSettled(items.map((item) => semaphore.run(() => work(item))));
-}

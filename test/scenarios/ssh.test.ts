@@ -19,7 +19,6 @@ import { createAgentClient } from '../../src/controller/transport/agent-client/c
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, ResolvedHost } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
-import { mapSettledWithLimit } from '../../src/model/semaphore.ts';
 import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
 
 const isRoot = userInfo().uid === 0;
@@ -597,14 +596,12 @@ describe('concurrent connections', () => {
   it('keeps the output of 20 connections separate', async () => {
     const connect = createConnect();
     const names = Array.from({ length: 20 }, (_, index) => `h${index}`);
-    const results = await mapSettledWithLimit(names, 50, async (name) => {
+    const outputs = names.map(async (name) => {
       const connection = await connect(hostWith({ name }));
       const { steps } = await connection.runScript([{ name: 'name', text: `echo ${name}` }]);
       await connection.close();
       return steps[0]?.stdout;
     });
-    expect(results.map((result) => (result.status === 'fulfilled' ? result.value : result.reason))).toEqual(
-      names.map((name) => `${name}\n`),
-    );
+    expect(await Promise.all(outputs)).toEqual(names.map((name) => `${name}\n`));
   });
 });

@@ -7,7 +7,6 @@ import { type Problem, sortFindings } from '../../model/config/validation-proble
 import { parseAnsibleListing } from './ansible-listing.ts';
 import type { Inventory } from './host.ts';
 import { parseIniInventory } from './ini-inventory.ts';
-import { InventoryError } from './inventory-error.ts';
 import { InventoryLimitError } from './inventory-limits.ts';
 import { createParsedInventory, type ParsedInventory } from './parsed-inventory.ts';
 import { assembleInventory } from './variable-precedence.ts';
@@ -17,18 +16,6 @@ import { parseYamlInventory } from './yaml-inventory.ts';
 export type LoadedInventory =
   | { readonly inventory: Inventory; readonly warnings: readonly Problem[] }
   | { readonly problems: readonly Problem[] };
-
-const NO_SOURCES: VariableSources = {
-  folders: [],
-  decrypt() {
-    throw new InventoryError('the content is encrypted with Ansible Vault');
-  },
-};
-
-/** Loads a single inventory file, without group_vars, host_vars or Ansible Vault. */
-export function loadInventory(text: string, file: string): LoadedInventory {
-  return loadInventories([{ path: file, text }], NO_SOURCES, file);
-}
 
 /**
  * Merges several files into one inventory. Later files override earlier ones.

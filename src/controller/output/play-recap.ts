@@ -2,7 +2,6 @@
  * Formats the PLAY RECAP summary with the same columns as Ansible, because operators and scripts search the output for
  * these columns.
  */
-import type { Outcome } from './exit-code.ts';
 import type { Style } from './style.ts';
 
 export interface HostRecap {
@@ -28,12 +27,6 @@ export function formatRecap(recaps: readonly HostRecap[], style: Style): string 
     return `${getHostStyle(recap, style)(recap.host.padEnd(nameWidth))} : ${counts.trimEnd()}`;
   });
   return ['PLAY RECAP '.padEnd(WIDTH, '*'), ...lines].join('\n');
-}
-
-/** Converts a host's PLAY RECAP counters to the outcome that determines the exit code. */
-export function getRecapOutcome({ unreachable, failed }: HostRecap): Outcome {
-  if (failed > 0) return 'failed';
-  return unreachable > 0 ? 'unreachable' : 'done';
 }
 
 function getHostStyle(recap: HostRecap, style: Style): (text: string) => string {

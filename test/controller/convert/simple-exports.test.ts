@@ -5,10 +5,10 @@ import { describe, expect, it } from 'vitest';
 import { formatAnsibleInventory } from '../../../src/controller/convert/ansible-inventory.ts';
 import { formatDnsZone } from '../../../src/controller/convert/dns-zone.ts';
 import { formatIpvsadmRules, formatNetmask } from '../../../src/controller/convert/ipvsadm/format-rules.ts';
-import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { resolveHosts } from '../../../src/controller/inventory/resolve-hosts.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
+import { loadInventory } from '../inventory/load-single-file.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../inventory/topologies');
 

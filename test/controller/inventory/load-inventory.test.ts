@@ -5,11 +5,11 @@ import { describe, expect, inject, it } from 'vitest';
 import type { Inventory } from '../../../src/controller/inventory/host.ts';
 import { matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 import { expandRange } from '../../../src/controller/inventory/host-range.ts';
-import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { parseSshArguments, splitWords } from '../../../src/controller/inventory/ssh-arguments.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { loadCases } from '../../model/config/validation-cases.ts';
 import { expectSameAsAnsible } from './ansible-golden.ts';
+import { loadInventory } from './load-single-file.ts';
 
 function loadOrThrow(text: string): Inventory {
   const loaded = loadInventory(text, 'hosts');
@@ -17,7 +17,7 @@ function loadOrThrow(text: string): Inventory {
   return loaded.inventory;
 }
 
-describe('loadInventory reports errors with their line and column', () => {
+describe('loadInventories reports errors with their line and column', () => {
   const cases = ['yaml', 'ini'].flatMap((kind) =>
     loadCases(`cases/*.${kind}`, import.meta.dirname).map((item) => [item.title, kind, item] as const),
   );
@@ -28,7 +28,7 @@ describe('loadInventory reports errors with their line and column', () => {
   });
 });
 
-describe('loadInventory gives the same result as Ansible 2.14', () => {
+describe('loadInventories gives the same result as Ansible 2.14', () => {
   const folder = resolve(import.meta.dirname, 'golden');
 
   it.each([

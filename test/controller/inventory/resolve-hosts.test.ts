@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Host } from '../../../src/controller/inventory/host.ts';
-import { loadInventory } from '../../../src/controller/inventory/load-inventory.ts';
 import { listAllHosts, resolveHosts, resolveInventoryHosts } from '../../../src/controller/inventory/resolve-hosts.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
+import { loadInventory } from './load-single-file.ts';
 
 const HEAD = `
 cluster: a

@@ -5,7 +5,7 @@ import {
   type Outcome,
   toExitCode,
 } from '../../../src/controller/output/exit-code.ts';
-import { formatRecap, getRecapOutcome, type HostRecap } from '../../../src/controller/output/play-recap.ts';
+import { formatRecap, type HostRecap } from '../../../src/controller/output/play-recap.ts';
 import { createStyle } from '../../../src/controller/output/style.ts';
 import { formatTable } from '../../../src/controller/output/table.ts';
 
@@ -94,13 +94,5 @@ describe('PLAY RECAP', () => {
     expect(second?.replace(/ +/g, ' ')).toBe(
       'web10 : ok=0 changed=0 unreachable=1 failed=0 skipped=0 rescued=0 ignored=0',
     );
-  });
-
-  it('maps the counts to an outcome', () => {
-    expect(
-      [recap('a', { failed: 1, unreachable: 1 }), recap('a', { unreachable: 1 }), recap('a', { changed: 2 })].map(
-        getRecapOutcome,
-      ),
-    ).toEqual(['failed', 'unreachable', 'done']);
   });
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { parseDocument, stringify } from 'yaml';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { YamlOutline } from '../../../src/model/config/parser/yaml-outline.ts';
-import { findExceededYamlLimit, YamlSizeGuard } from '../../../src/model/config/parser/yaml-size.ts';
+import { YamlSizeGuard } from '../../../src/model/config/parser/yaml-size.ts';
 import { TopologyOutline } from '../../../src/model/config/topology-outline.ts';
 
 const HEAD = 'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 } } }\n';
@@ -51,7 +51,9 @@ it('allows 10,000 services with 10,000 realservers, and refuses long lists witho
 
 it('does not count brackets and colons in text', () => {
   const line = `${'[{: '.repeat(100)}\n`;
-  expect(findExceededYamlLimit(`# ${line}a: |\n  ${line}b: "${line.trim()}"\nc: x${'['.repeat(100)}\n`)).toBeNull();
+  expect(
+    new YamlSizeGuard().measure(`# ${line}a: |\n  ${line}b: "${line.trim()}"\nc: x${'['.repeat(100)}\n`),
+  ).toBeNull();
 });
 
 it('finds the keys and the depth in the output of the YAML library', () => {

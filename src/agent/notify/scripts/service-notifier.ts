@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { createSemaphore } from '../../../model/semaphore.ts';
 import type { Quorum } from '../../checks/health/quorum.ts';
 import { describeQuorum } from '../../checks/health/service-events.ts';
 import { isKeptByFailOpen, type ServiceHealth, type ServiceMember } from '../../checks/health/service-health.ts';
@@ -14,12 +15,11 @@ import type { Journal } from '../../runtime/journal.ts';
 import type { RunProgram } from '../../runtime/script-runner.ts';
 import { type NotifiedState, toSubjectKey } from '../instances-and-sync-groups.ts';
 import { LastNotifiedStore } from '../last-notified-store.ts';
-import { limitConcurrency } from './concurrency-limit.ts';
 import { Notifier } from './notifier.ts';
 import type { NotificationOrigin } from './notify-command.ts';
 import { formatRealserverName, listServiceSubjects, type ServiceSubject } from './quorums-and-realservers.ts';
 
-/** The maximum number of commands that run at once, across all services. */
+/** The maximum number of commands that run at once, because a thousand realservers can go down together. */
 const MAX_CONCURRENT_COMMANDS = 8;
 /** How long to delay saving the notified states, so that all changes within this time are saved in one write. */
 const WRITE_DELAY_MS = 100;
@@ -45,10 +45,11 @@ export class ServiceNotifier {
       journal,
       (write) => void clock.setTimer(clock.now() + WRITE_DELAY_MS, write),
     );
+    const semaphore = createSemaphore(MAX_CONCURRENT_COMMANDS);
     this.#notifier = new Notifier({
       clock,
       journal,
-      run: limitConcurrency(runProgram, MAX_CONCURRENT_COMMANDS),
+      run: (program, signal) => semaphore.run(() => runProgram(program, signal)),
       lastNotified: this.#lastNotified,
     });
   }

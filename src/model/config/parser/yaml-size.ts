@@ -18,11 +18,6 @@ export interface ExceededLimit {
   readonly message: string;
 }
 
-/** Returns the first limit that the text exceeds, and where. */
-export function findExceededYamlLimit(text: string): ExceededLimit | null {
-  return new YamlSizeGuard().measure(text);
-}
-
 /** Applies the limits to the sum of one or more files. */
 export class YamlSizeGuard {
   #lines = 0;

@@ -8,7 +8,6 @@ import {
   type ServiceHealth,
   type ServiceMember,
 } from '../../../../src/agent/checks/health/service-health.ts';
-import { limitConcurrency } from '../../../../src/agent/notify/scripts/concurrency-limit.ts';
 import { ServiceNotifier } from '../../../../src/agent/notify/scripts/service-notifier.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
@@ -35,13 +34,14 @@ const { config } = storedConfig(webTopology({ ports: [80, 80], service: COMMANDS
 const service = config.services[0]!;
 
 /** Creates a notifier as at agent start-up. */
-function createNotifier(): ServiceNotifier {
+function createNotifier(waitForExit = async () => {}): ServiceNotifier {
   const journal = new Journal(
     () => {},
     () => 0,
   );
   const runProgram = async (program: Program): Promise<ProgramResult> => {
     startedPrograms.push(program);
+    await waitForExit();
     return { problem: undefined, exitCode: 0, output: '' };
   };
   const notifier = new ServiceNotifier({ clock: new FakeClock(), journal, runProgram, runtimeFolder: folder });
@@ -144,27 +144,14 @@ describe('commands of a service', () => {
   });
 });
 
-describe('limitConcurrency', () => {
-  it('starts queued programs in order as running ones finish', async () => {
-    const ends: (() => void)[] = [];
-    const names: string[] = [];
-    const run = limitConcurrency((program) => {
-      names.push(program.run[0] ?? '');
-      return new Promise((resolve) => ends.push(() => resolve({ problem: undefined, exitCode: 0, output: '' })));
-    }, 2);
-    const all = ['a', 'b', 'c', 'd'].map((name) =>
-      run({ run: [name], user: 'x', timeoutMs: 1 }, new AbortController().signal),
-    );
-    await nextTick();
-    expect(names).toEqual(['a', 'b']);
-    ends[1]?.();
-    await nextTick();
-    expect(names).toEqual(['a', 'b', 'c']);
-    ends[0]?.();
-    ends[2]?.();
-    await nextTick();
-    ends[3]?.();
-    await Promise.all(all);
-    expect(names).toEqual(['a', 'b', 'c', 'd']);
-  });
+it('runs at most eight commands at once, and starts the others in order', async () => {
+  const exits: (() => void)[] = [];
+  const notifier = createNotifier(() => new Promise((resolve) => exits.push(resolve)));
+  const large = storedConfig(webTopology({ ports: Array(10).fill(80), service: COMMANDS })).config;
+  notifier.configure({ cluster: 'c', director: 'lb1' }, large);
+  const started = await evaluate(notifier, 'd'.repeat(10), { quorum: 'unknown' });
+  expect(started).toEqual([1, 2, 3, 4, 5, 6, 7, 8].map((number) => `/rs down web${number}`));
+  exits[4]?.();
+  await nextTick();
+  expect(takeCommandLines()).toEqual(['/rs down web9']);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type WaitAbortReason, waitFor } from '../../../../src/controller/transport/ssh/wait-for-event.ts';
-import { createSemaphore, mapSettledWithLimit } from '../../../../src/model/semaphore.ts';
+import { createSemaphore } from '../../../../src/model/semaphore.ts';
 
 const toError = (why: WaitAbortReason): Error => new Error(why.kind);
 
@@ -52,7 +52,8 @@ describe('semaphore', () => {
     let active = 0;
     let peak = 0;
     const order: number[] = [];
-    const results = await mapSettledWithLimit([1, 2, 3, 4, 5, 6], 2, async (item) => {
+    const semaphore = createSemaphore(2);
+    const work = async (item: number) => {
       active += 1;
       peak = Math.max(peak, active);
       order.push(item);
@@ -60,7 +61,8 @@ describe('semaphore', () => {
       active -= 1;
       if (item % 2 === 0) throw new Error(`even ${item}`);
       return item;
-    });
+    };
+    const results = await Promise.allSettled([1, 2, 3, 4, 5, 6].map((item) => semaphore.run(() => work(item))));
     expect(peak).toBe(2);
     expect(order).toEqual([1, 2, 3, 4, 5, 6]);
     expect(results.map(({ status }) => status)).toEqual([
