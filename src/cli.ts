@@ -4,17 +4,18 @@ import { enableCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { type Command, CommanderError } from 'commander';
 import { getCacheFolder } from './controller/cache-folder.ts';
-import { CATALOGUE } from './controller/commands/command-list.ts';
+import { CATALOGUE, COMMAND_GROUPS } from './controller/commands/command-list.ts';
 import { rootCommand } from './controller/commands/root-command.ts';
 import { EXIT } from './controller/output/exit-code.ts';
 import { reportFailure } from './controller/output/report-error.ts';
 
-/** Returns the first argument that is neither an option nor an option's value. */
+/** Returns the first argument that is neither an option nor an option's value. For `help COMMAND`, returns COMMAND. */
 function findCommandName(argv: readonly string[]): string | undefined {
-  return argv.find(
+  const [first, second] = argv.filter(
     (arg, index) =>
       !arg.startsWith('-') && !/^(-t|-i|--topology|--inventory|--vault-password-file)$/.test(argv[index - 1] ?? ''),
   );
+  return first === 'help' ? second : first;
 }
 
 /**
@@ -32,7 +33,11 @@ async function buildProgram(argv: readonly string[]): Promise<Command> {
   const commandName = findCommandName(argv);
   const entry = CATALOGUE.find(({ name }) => name === commandName);
   if (entry) return program.addCommand(inheritSettings(await entry.load(), program));
-  for (const { name, summary } of CATALOGUE) program.command(name).description(summary).allowExcessArguments();
+  for (const { task, commands } of COMMAND_GROUPS) {
+    program.commandsGroup(`${task}:`);
+    for (const { name, summary } of commands) program.command(name).description(summary).allowExcessArguments();
+  }
+  program.commandsGroup('Get help:').helpCommand('help [command]', 'show the options and examples of a command');
   return program;
 }
 

@@ -1,6 +1,6 @@
 /** Renders docs/reference/cli.md from the command definitions that `--help` prints. */
 import type { Command } from 'commander';
-import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
+import { CATALOGUE, COMMAND_GROUPS } from '../../src/controller/commands/command-list.ts';
 import { rootCommand } from '../../src/controller/commands/root-command.ts';
 import {
   escapeText,
@@ -23,10 +23,15 @@ const EXIT_CODE_PRECEDENCE = `If hosts have different outcomes, the first code i
 export async function renderCliPage(): Promise<string> {
   const root = rootCommand();
   const commands = await Promise.all(CATALOGUE.map(({ load }) => load()));
-  const summaries = CATALOGUE.map(({ name, summary }) => [formatHeadingLink(`lvsctl ${name}`, name), summary]);
+  const summaries = COMMAND_GROUPS.map((group) =>
+    formatTable(
+      [group.task, 'Purpose'],
+      group.commands.map(({ name, summary }) => [formatHeadingLink(`lvsctl ${name}`, name), summary]),
+    ),
+  );
   return formatPage('Command line', 'src/controller/commands', [
     INTRODUCTION,
-    formatTable(['Command', 'Purpose'], summaries),
+    ...summaries,
     '## Global options and exit codes',
     formatOptions(root),
     formatTextBlock(readHelpFooter(root)),

@@ -1,7 +1,8 @@
 /** Checks that the --help of every command has descriptions and examples. */
 import type { Command } from 'commander';
+import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { CATALOGUE } from '../../../src/controller/commands/command-list.ts';
+import { CATALOGUE, COMMAND_GROUPS } from '../../../src/controller/commands/command-list.ts';
 
 function renderHelp(command: Command): string {
   let text = '';
@@ -25,5 +26,25 @@ describe.each(CATALOGUE.map((entry) => [entry.name, entry] as const))('%s', (nam
       expect(item.description(), item.name()).not.toBe('');
       for (const { description, flags } of item.options) expect(description, flags).not.toBe('');
     }
+  });
+});
+
+describe('lvsctl', () => {
+  const run = async (...args: string[]) =>
+    (await execa(process.execPath, [`${import.meta.dirname}/../../../src/cli.ts`, ...args])).stdout;
+
+  it('lists each command under its task in --help', async () => {
+    const sections = (await run('--help')).split('\n\n');
+    const listed = COMMAND_GROUPS.map(({ task }) =>
+      sections.find((section) => section.startsWith(`${task}:`))?.match(/(?<=^ {2})[\w-]+/gm),
+    );
+    expect(listed).toEqual(COMMAND_GROUPS.map(({ commands }) => commands.map(({ name }) => name)));
+    expect(sections.filter((section) => section.startsWith('Commands:'))).toEqual([]);
+  });
+
+  it('prints the same text for `help COMMAND` as for `COMMAND --help`', async () => {
+    const [help, option] = await Promise.all([run('help', 'drain'), run('drain', '--help')]);
+    expect(help).toContain('--wait');
+    expect(help).toBe(option);
   });
 });
