@@ -273,10 +273,10 @@ describe('a connection that is cut in the middle of an apply', () => {
     [
       'a realserver is being changed',
       'web2',
-      /web2: realserver\n/,
+      /web2: configuring the realserver\n/,
       'rm /etc/sysctl.d/99-zz-lvsctl.conf; ip addr del 10.77.1.100/32 dev lo',
     ],
-    ['a director is being changed', 'lb2', /lb2: director\n/, 'systemctl stop lvs-agent'],
+    ['a director is being changed', 'lb2', /lb2: configuring the director\n/, 'systemctl stop lvs-agent'],
     ['the agent is uploaded', 'lb2', /lb2: uploading the agent\n/, 'rm /opt/lvs-agent/releases/*/stamp'],
   ] as const;
   it.each(inject('soak') ? cutPoints : cutPoints.slice(-1))(
@@ -313,7 +313,7 @@ describe('a connection that is cut in the middle of an apply', () => {
     const path = await writeNextVariant();
     await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
     const running = startApply(path);
-    await running.waitForStderr(/lb2: director\n/);
+    await running.waitForStderr(/lb2: configuring the director\n/);
     await cutLink(lab(), 'lb2', 'mgmt');
     const result = await running.ended;
     expectOneError(result, 2, 'lb2', /the SSH connection was lost; Check the network/);
@@ -325,7 +325,7 @@ describe('a connection that is cut in the middle of an apply', () => {
     const path = await writeNextVariant();
     await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
     const running = startApply(path);
-    await running.waitForStderr(/lb2: director\n/);
+    await running.waitForStderr(/lb2: configuring the director\n/);
     running.kill();
     await running.ended;
     await expectConverges(path);

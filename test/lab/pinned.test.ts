@@ -113,7 +113,7 @@ describe('an incompatible VRRP change', () => {
         expect(hosts).toContainEqual(expect.objectContaining({ host, changes: expect.arrayContaining([pin]) }));
       expect(plan).toMatch(/^pinned: forced to stay BACKUP while the directors have incompatible VRRP settings; /m);
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
-      await running.waitForStderr(/ lb2: held as BACKUP/);
+      await running.waitForStderr(/ lb2: holding as BACKUP/);
       await cutLink(lab(), 'lb1', 'mgmt'); // Keeps apply from changing lb1.
       // lb2 now runs the new configuration, and its verification waits for the state of lb1.
       await running.waitForStderr(/ lb2: verifying/);

@@ -80,13 +80,13 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
   it('stops after the current host on Ctrl-C, and lists the finished and pending hosts', async () => {
     const path = cluster.writeNextTopology();
     const running = cluster.lvsctl('apply', path, '--yes');
-    await running.waitForStderr(/lb2: director\n/);
+    await running.waitForStderr(/lb2: configuring the director\n/);
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after the current host; press Ctrl-C again to stop immediately\n/);
     const { exitCode, stdout, stderr } = await running.ended;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toMatch(/lb2: director: 1 change\n/);
-    expect(stderr).not.toContain('lb1: director');
+    expect(stderr).toMatch(/lb2: configured the director \(1 change\)\n/);
+    expect(stderr).not.toContain('lb1: configuring the director');
     expect(stderr).toContain('\napply stopped: completed changes are kept; run lvsctl apply again to continue\n');
     expect(stderr).toMatch(/\nup to date: lb2, web1, web2\nchanges pending: lb1$/);
     expect(stdout).toMatch(/^lb1 +: ok=1 +changed=0 +unreachable=0 +failed=0/m);
@@ -97,7 +97,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     const path = cluster.writeNextTopology();
     await cluster.sh('lb1', 'systemctl stop lvs-agent.service lvs-vrrp.service');
     const running = cluster.lvsctl('apply', path, '--yes');
-    await running.waitForStderr(/lb1: director\n/);
+    await running.waitForStderr(/lb1: configuring the director\n/);
     running.kill('SIGINT');
     await running.waitForStderr(/stopping after/);
     running.kill('SIGINT');

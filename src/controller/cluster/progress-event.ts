@@ -6,7 +6,13 @@ export type RunEvent =
   | { readonly type: 'stage'; readonly name: string }
   | { readonly type: 'doing'; readonly host: string; readonly what: string }
   /** One step of the script that is running on the host has succeeded. A step can consist of several commands. */
-  | { readonly type: 'step'; readonly host: string; readonly what: string; readonly step: string }
+  | {
+      readonly type: 'step';
+      readonly host: string;
+      readonly what: string;
+      readonly step: string;
+      readonly done?: string;
+    }
   | { readonly type: 'changed'; readonly host: string; readonly what: string; readonly changes: readonly Change[] }
   /** Something that the operator must attend to, although the run continues. */
   | { readonly type: 'warning'; readonly message: string }

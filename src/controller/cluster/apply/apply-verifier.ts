@@ -70,7 +70,7 @@ export class ApplyVerifier {
     if (baseline === null || this.#isForced || (host.changed === 0 && baseline.directors.includes(director)))
       return true;
     return this.#reportErrors(run, host, async () => {
-      reportActivity(run, host, 'verifying');
+      reportActivity(run, host, 'verifying the director');
       const regressions = await this.#findRegressions(run, host, baseline);
       if (regressions.length > 0) await this.#undoChange(run, host, baseline, regressions);
       return regressions.length === 0;

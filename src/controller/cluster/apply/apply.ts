@@ -96,7 +96,10 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
       'return routes',
       () =>
         runInParallel(others, (host) =>
-          convergeHost(run, host, buildReturnRouteState(host.target.wanted, host.facts), 'return route'),
+          convergeHost(run, host, buildReturnRouteState(host.target.wanted, host.facts), {
+            doing: 'routing the replies through the directors',
+            done: 'routed the replies through the directors',
+          }),
         ),
     ],
     ['default routes', () => runInParallel(others, (host) => switchDefaultRoute(run, host))],
@@ -179,7 +182,7 @@ async function cleanUp(
   )
     return false;
   return runInParallel([...others, ...directorsWithRemovals], (host) =>
-    convergeHost(run, host, host.target.wanted, 'clean-up'),
+    convergeHost(run, host, host.target.wanted, { doing: 'removing old settings', done: 'removed old settings' }),
   );
 }
 

@@ -47,7 +47,7 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   if (!(await runSteps(run, host, []))) return false;
   host.changed += 1;
   const change = { sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why: 'confirmed' } as const;
-  run.emit({ type: 'changed', host: name, what: 'default route', changes: [change] });
+  run.emit({ type: 'changed', host: name, what: 'set the default route', changes: [change] });
   return true;
 }
 

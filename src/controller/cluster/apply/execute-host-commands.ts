@@ -3,7 +3,7 @@
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
-import { planHostChanges } from '../../host/operations/host-changes.ts';
+import { planHostChanges, type ReportedStep } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
 import { managedFilesOperation } from '../../host/operations/managed-files.ts';
 import { findShareConflicts } from '../../host/operations/share-conflicts.ts';
@@ -61,6 +61,12 @@ export interface Run {
   readonly stopping: () => boolean;
 }
 
+/** The progress lines before and after a change of a host. */
+export interface HostAction {
+  readonly doing: string;
+  readonly done: string;
+}
+
 /** Reports a host's current activity, unless it is unchanged. */
 export function reportActivity(run: Run, host: HostRun, what: string): void {
   if (host.activity === what) return;
@@ -81,9 +87,9 @@ function findAgentError({ name, stdout }: StepResult): string | null {
  * (`host.facts`) in the same round trip. Sends nothing if no change is needed. On failure, returns false and stores the
  * failure in `host.failure`.
  */
-export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
+export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost, action: HostAction): Promise<boolean> {
   const { steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
-  if (!steps.some(({ name }) => name === managedFilesOperation.name)) return applyChanges(run, host, wanted, what);
+  if (!steps.some(({ name }) => name === managedFilesOperation.name)) return applyChanges(run, host, wanted, action);
   // Another cluster may have changed the files since they were read. Lock the host, and plan from its current state.
   let lock: Lock;
   try {
@@ -95,24 +101,23 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
     if (!(await runSteps(run, host, []))) return false;
     const [conflict] = findShareConflicts(wanted, host.facts);
     if (conflict !== undefined) return failHost(run, host, createHostFailure(wanted.host, conflict));
-    return await applyChanges(run, host, wanted, what);
+    return await applyChanges(run, host, wanted, action);
   } finally {
     await lock.release();
   }
 }
 
-async function applyChanges(run: Run, host: HostRun, wanted: DesiredHost, what: string): Promise<boolean> {
+async function applyChanges(run: Run, host: HostRun, wanted: DesiredHost, action: HostAction): Promise<boolean> {
   const { changes, steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (steps.length === 0) return true;
-  reportActivity(run, host, what);
-  const done = await runSteps(run, host, steps, changes);
-  if (!done) return false;
+  reportActivity(run, host, action.doing);
+  if (!(await runSteps(run, host, steps, changes))) return false;
   host.changed += steps.length;
   const late = buildLateSysctlSteps(run, host, wanted);
   if (late.length > 0 && !(await runSteps(run, host, late))) return false;
   const left = findUnappliedChanges(run, host, wanted);
   if (left !== null) return failHost(run, host, createHostFailure(wanted.host, left));
-  run.emit({ type: 'changed', host: wanted.host, what, changes });
+  run.emit({ type: 'changed', host: wanted.host, what: action.done, changes });
   return true;
 }
 
@@ -123,7 +128,7 @@ async function applyChanges(run: Run, host: HostRun, wanted: DesiredHost, what: 
 export async function runSteps(
   run: Run,
   host: HostRun,
-  steps: readonly Step[],
+  steps: readonly ReportedStep[],
   changes: readonly Change[] = [],
 ): Promise<boolean> {
   const { target, connection } = host;
@@ -140,7 +145,8 @@ export async function runSteps(
       onStep: (step, index) => {
         if (index < log.length || index >= log.length + steps.length || step.exitCode !== 0) return;
         host.ok += 1;
-        run.emit({ type: 'step', host: name, what: host.activity, step: step.name });
+        const done = findAgentError(step) === null ? steps[index - log.length]?.done : undefined;
+        run.emit({ type: 'step', host: name, what: host.activity, step: step.name, ...(done && { done }) });
       },
     });
     const done = result.steps.slice(log.length, log.length + steps.length);

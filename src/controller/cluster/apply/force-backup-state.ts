@@ -80,7 +80,7 @@ async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHol
       ]),
     );
   }
-  reportActivity(run, host, 'held as BACKUP');
+  reportActivity(run, host, 'holding as BACKUP until all directors are updated');
   return runSteps(
     run,
     host,

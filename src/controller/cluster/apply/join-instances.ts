@@ -51,7 +51,7 @@ export async function prepareJoins(run: Run, host: HostRun, access: ClusterAcces
     ...(joining.some((name) => !held.includes(name)) || mayHaveStaleFile ? [buildJoiningFileStep(joining)] : []),
   ];
   if (steps.length === 0) return true;
-  reportActivity(run, host, 'director');
+  reportActivity(run, host, 'preparing to join the VRRP election');
   return runSteps(run, host, steps);
 }
 

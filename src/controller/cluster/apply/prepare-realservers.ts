@@ -17,7 +17,10 @@ export function prepareRealserver(run: Run, host: HostRun): Promise<boolean> {
   const route = target.wanted.placed.returnRoute;
   const joins = route !== null && facts.placed.returnRoute === null && isGatewayWorking(run, route);
   const buildState = joins ? buildReturnRouteState : buildAddOnlyState;
-  return convergeHost(run, host, buildState(target.wanted, facts), 'realserver');
+  return convergeHost(run, host, buildState(target.wanted, facts), {
+    doing: 'configuring the realserver',
+    done: 'configured the realserver',
+  });
 }
 
 function isGatewayWorking({ hosts }: Run, { via }: ReturnRoute): boolean {
@@ -35,5 +38,10 @@ function isGatewayWorking({ hosts }: Run, { via }: ReturnRoute): boolean {
 export function removeAddedVips(run: Run, host: HostRun, before: HostFacts): Promise<boolean> {
   const current = buildAddOnlyState(host.target.wanted, host.facts);
   const vips = current.placed.vips.filter(({ address }) => before.placed.vips.some((vip) => vip.address === address));
-  return convergeHost(run, host, { ...current, placed: { ...current.placed, vips } }, 'previous VIPs');
+  return convergeHost(
+    run,
+    host,
+    { ...current, placed: { ...current.placed, vips } },
+    { doing: 'removing the new VIPs again', done: 'removed the new VIPs again' },
+  );
 }

@@ -49,7 +49,10 @@ export async function restoreDirector(
   const change: Change = { sign: '~', what: `configuration, generation ${generation}`, why: WHY };
   const isRestored =
     (await runSteps(earlierRun, earlierHost, [request], [change])) &&
-    (await convergeHost(earlierRun, earlierHost, wanted, 'previous settings'));
+    (await convergeHost(earlierRun, earlierHost, wanted, {
+      doing: 'restoring the previous host settings',
+      done: 'restored the previous host settings',
+    }));
   host.failure = earlierHost.failure;
   // Read the host again, because the facts of `earlierHost` were collected for the previous configuration.
   return isRestored && (await runSteps(run, host, []));

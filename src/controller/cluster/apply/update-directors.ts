@@ -43,7 +43,8 @@ export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
   const before = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   if (before.steps.length === 0 && before.changes.length === 0) return true;
   const faulty = listFaultyInstances(host.facts.agent);
-  if (!(await convergeHost(run, host, wanted, 'director'))) return false;
+  const action = { doing: 'configuring the director', done: 'configured the director' };
+  if (!(await convergeHost(run, host, wanted, action))) return false;
   return await waitUntilReady(run, host, faulty);
 }
 

@@ -109,12 +109,13 @@ async function stopAgent(run: Run, host: HostRun, topology?: Config): Promise<bo
 export async function destroyHost(run: Run, host: HostRun): Promise<boolean> {
   const changes = planDestroy(host, run.shared);
   if (changes.length === 0) return true;
-  reportActivity(run, host, 'clean-up');
-  if (!(await convergeHost(run, host, buildEmptyDesiredHost(host.target.wanted), 'clean-up'))) return false;
+  const action = { doing: 'removing the settings of the cluster', done: 'removed the settings of the cluster' };
+  reportActivity(run, host, action.doing);
+  if (!(await convergeHost(run, host, buildEmptyDesiredHost(host.target.wanted), action))) return false;
   const finalSteps = [...buildAgentRemovalSteps(host), { name: 'traces', text: REMOVE_LEFTOVERS_SCRIPT }];
   if (!(await runSteps(run, host, finalSteps))) return false;
   host.changed += finalSteps.length;
-  run.emit({ type: 'changed', host: host.target.wanted.host, what: 'lvsctl removed', changes });
+  run.emit({ type: 'changed', host: host.target.wanted.host, what: 'cleaned up the host', changes });
   return true;
 }
 

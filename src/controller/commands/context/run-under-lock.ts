@@ -102,7 +102,7 @@ export async function runUnderLock<Result>(
         if (event.type === 'failed') ended = 'failed';
         journal.write(masked);
         if (event.type === 'warning') warnings.push(mask(event.message));
-        showRunEvent(masked, progress, output);
+        showRunEvent(masked, progress);
       },
       signal: interrupt.signal,
       stopping: interrupt.stopping,
@@ -131,18 +131,16 @@ function createHostRun({ target, connection, facts }: Extract<HostSnapshot, { fa
   return { target, connection, facts, ok: 1, changed: 0, failure: null, activity: '' };
 }
 
-function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgress>, output: Output): void {
-  if (event.type === 'stage' && output.verbosity > 0) progress.line(`stage: ${event.name}`);
+function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgress>): void {
   if (event.type === 'doing') progress.doing(event.host, event.what);
-  if (event.type === 'step')
-    progress.doing(event.host, `${event.what === '' ? '' : `${event.what}: `}${event.step} done`);
+  if (event.type === 'step' && event.done !== undefined) progress.doing(event.host, event.done);
   if (event.type === 'failed')
     progress.done(event.host, joinHints(stripHostPrefix(event.host, event.message), event.hints), 'bad');
   if (event.type === 'changed') {
     const count = event.changes.length;
     progress.done(
       event.host,
-      count === 0 ? event.what : `${event.what}: ${count} change${count === 1 ? '' : 's'}`,
+      count === 0 ? event.what : `${event.what} (${count} change${count === 1 ? '' : 's'})`,
       'changed',
     );
   }

@@ -77,6 +77,7 @@ export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf'
  */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',
+  done: 'selected the agent release',
   decide({ director }, { agent }, context) {
     const desired = context.release;
     if (director === null || agent === null || desired === null) return { nothing: 'not a director' };

@@ -29,6 +29,7 @@ export const AGENT_STEP = 'agent';
  */
 export const agentOperation: Operation = {
   name: AGENT_STEP,
+  done: 'updated the agent',
   decide(desired, facts, context) {
     if (desired.director === null || facts.agent === null) return { nothing: 'not a director' };
     const start = findAgentStartReason(desired, facts, context);

@@ -5,6 +5,7 @@ import { type Operation, runCommand, toOperationResult } from './host-operation-
 /** Creates the user that runs check and notify scripts. It has no home, shell or password. */
 export const scriptUserOperation: Operation = {
   name: 'script user',
+  done: 'created the user lvs-script',
   decide({ director }, { system }) {
     if (director === null || system.scriptUser) return { nothing: director === null ? 'not a director' : 'exists' };
     return toOperationResult(

@@ -20,6 +20,7 @@ export const HOST_ROUTE_LABEL = 'default route';
  */
 export const hostRouteOperation: Operation = {
   name: 'host route',
+  done: 'removed the old default route',
   decide(desired, facts) {
     const pending = findPendingHostRoute(desired, facts);
     if (pending !== null) {

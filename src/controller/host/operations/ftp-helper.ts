@@ -13,6 +13,7 @@ const IN_USE =
 
 export const ftpHelperOperation: Operation = {
   name: 'FTP helper',
+  done: 'updated the FTP helper',
   decide({ director, wasDirector }, facts) {
     const loaded = facts.ftpHelperPorts;
     if (loaded === undefined || (director === null && !wasDirector)) return { nothing: 'the helper is not loaded' };

@@ -74,13 +74,16 @@ const OPERATIONS: readonly Operation[] = [
  */
 const OWN_OPERATIONS: readonly Operation[] = [kernelModulesOperation, addTunnels, setSysctls, addVips, addReturnRoute];
 
+/** A step that prints `done` as a progress line when it has succeeded. */
+export type ReportedStep = Step & { readonly done?: string };
+
 export interface HostChanges {
   readonly changes: readonly Change[];
   /**
    * The commands to run on the host, grouped by configuration area, such as sysctls or VIPs. Areas that need no
    * commands are omitted.
    */
-  readonly steps: readonly Step[];
+  readonly steps: readonly ReportedStep[];
   /** For each configuration area that needs no change (such as sysctls or VIPs), the reason why. */
   readonly reasons: Readonly<Record<string, string>>;
 }
@@ -97,7 +100,7 @@ export interface OperationDiff {
  * from the desired state.
  */
 export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
-  return decideOperations(desired, facts, context).flatMap(([name, outcome]) =>
+  return decideOperations(desired, facts, context).flatMap(([{ name }, outcome]) =>
     'changes' in outcome && outcome.changes.length > 0 ? [{ name, ...outcome }] : [],
   );
 }
@@ -106,10 +109,10 @@ function decideOperations(
   desired: DesiredHost,
   facts: HostFacts,
   context: OperationContext,
-): (readonly [name: string, OperationResult])[] {
+): (readonly [Operation, OperationResult])[] {
   const shared = addOtherShares(desired, facts);
   return OPERATIONS.map((operation) => [
-    operation.name,
+    operation,
     operation.decide(OWN_OPERATIONS.includes(operation) ? desired : shared, facts, context),
   ]);
 }
@@ -118,11 +121,11 @@ export function planHostChanges(desired: DesiredHost, facts: HostFacts, context:
   const outcomes = decideOperations(desired, facts, context);
   return {
     changes: outcomes.flatMap(([, outcome]) => ('changes' in outcome ? outcome.changes : [])),
-    steps: outcomes.flatMap(([name, outcome]) =>
-      'commands' in outcome && outcome.commands.length > 0 ? [{ name, commands: outcome.commands }] : [],
+    steps: outcomes.flatMap(([{ name, done }, outcome]) =>
+      'commands' in outcome && outcome.commands.length > 0 ? [{ name, done, commands: outcome.commands }] : [],
     ),
     reasons: Object.fromEntries(
-      outcomes.flatMap(([name, outcome]) => ('nothing' in outcome ? [[name, outcome.nothing]] : [])),
+      outcomes.flatMap(([{ name }, outcome]) => ('nothing' in outcome ? [[name, outcome.nothing]] : [])),
     ),
   };
 }

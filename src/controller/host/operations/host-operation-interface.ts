@@ -57,6 +57,8 @@ export interface OperationContext {
 
 export interface Operation {
   readonly name: string;
+  /** The progress line after the commands have succeeded, in the past tense. */
+  readonly done: string;
   decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 

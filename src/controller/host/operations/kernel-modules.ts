@@ -7,6 +7,7 @@ import { type Operation, runCommand, toOperationResult } from './host-operation-
  */
 export const kernelModulesOperation: Operation = {
   name: 'kernel modules',
+  done: 'loaded the kernel modules',
   decide(desired, facts) {
     const missing = desired.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'available');
     return toOperationResult(

@@ -26,6 +26,7 @@ export interface FileChange {
 /** Writes managed files that differ, removes obsolete ones, and reloads systemd if a unit file changed. */
 export const managedFilesOperation: Operation = {
   name: 'managed files',
+  done: 'updated the configuration files',
   decide(desired, facts, context) {
     const { differing, gone } = diffFiles(desired, facts, context);
     // The agent needs this unit until it has its new configuration (see unconfined-service.ts).

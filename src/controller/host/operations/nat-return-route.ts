@@ -19,6 +19,7 @@ const PORT_RULES_KERNEL = [4, 17] as const;
  */
 export const addReturnRoute: Operation = {
   name: 'return route',
+  done: 'added the rules of the return route',
   decide({ placed: { returnRoute } }, facts) {
     if (returnRoute === null) return { nothing: 'no NAT service uses this host' };
     const desired = buildRules(returnRoute, facts);
@@ -58,6 +59,7 @@ const NO_PORT_RULES_REASON =
 /** Removes our policy rules, and flushes the table, of each family that no longer has a return route. */
 export const removeReturnRoute: Operation = {
   name: 'former return route',
+  done: 'removed the old return route',
   decide({ placed: { returnRoute } }, facts) {
     if (facts.placed.returnRoute === null) return { nothing: 'no return route was configured' };
     const kept = returnRoute && getFamily(returnRoute.rip);

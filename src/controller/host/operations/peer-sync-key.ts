@@ -11,6 +11,7 @@ import { type Change, type Operation, runCommand, toOperationResult } from './ho
  */
 export const peerSyncKeyOperation: Operation = {
   name: 'exchange key',
+  done: 'installed the peer sync key',
   decide({ director }, { agent }, { exchange }) {
     if (!director?.exchanges || agent === null) return { nothing: 'no other director' };
     if (exchange === null) return { nothing: 'the key cannot be created until all directors are reachable' };

@@ -17,6 +17,7 @@ import { buildDesiredFiles } from './managed-files.ts';
 /** Stops the route watcher before its script changes. It would otherwise restore what the apply removes. */
 export const stopRouteWatcher: Operation = {
   name: 'former route watcher',
+  done: 'stopped lvs-routes.service',
   decide(desired, facts, context) {
     if (!isWatcherOutdated(desired, facts, context)) return { nothing: 'no outdated watcher is running' };
     return toOperationResult(
@@ -30,6 +31,7 @@ export const stopRouteWatcher: Operation = {
 /** Enables and starts the units. lvsctl has already added the settings to the running system at this point. */
 export const realserverUnitOperation: Operation = {
   name: 'realserver unit',
+  done: 'updated the units that restore the settings at boot',
   decide(desired, facts, context) {
     if (!needsRealserverUnit(desired.placed)) return { nothing: 'not needed' };
     const names = [REALSERVER_UNIT, ...(needsRouteWatcher(desired.placed) ? [ROUTE_WATCHER_UNIT] : [])];

@@ -13,6 +13,7 @@ type PlacedVip = DesiredHost['placed']['vips'][number];
 /** Adds missing VIPs to a realserver. */
 export const addVips: Operation = {
   name: 'VIPs',
+  done: 'added the VIPs',
   decide({ placed }, facts) {
     const missing = placed.vips.filter((vip) => !isAssigned(vip, facts) || isOnRebuiltDevice(vip, placed, facts));
     const changes = missing.map((vip): Change => ({ sign: '+', what: formatVip(vip), why: 'missing' }));
@@ -30,6 +31,7 @@ export const addVips: Operation = {
 /** Removes obsolete VIPs that lvsctl added. Other addresses are not changed. */
 export const removeVips: Operation = {
   name: 'former VIPs',
+  done: 'removed the old VIPs',
   decide({ placed }, facts) {
     const obsolete = getAddedNetwork(facts).vips.filter(
       (vip) => isAssigned(vip, facts) && !placed.vips.some((desired) => formatVip(desired) === formatVip(vip)),

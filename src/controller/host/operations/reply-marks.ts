@@ -13,6 +13,7 @@ const SUBJECT = 'rules for the NAT replies of published ports';
 
 export const addReplyMarks: Operation = {
   name: 'published ports',
+  done: 'added the rules for published ports',
   decide({ placed: { returnRoute } }, { replyMarks }) {
     if (returnRoute === null || !replyMarks?.isNeeded) return { nothing: 'no NAT rule passes requests on' };
     const [wanted, present] = [listReplyLabels(returnRoute), new Set(replyMarks.labels)];
@@ -32,6 +33,7 @@ export const addReplyMarks: Operation = {
 
 export const removeReplyMarks: Operation = {
   name: 'former published ports',
+  done: 'removed the rules for published ports',
   decide({ placed: { returnRoute } }, { placed, network }) {
     const family = placed.returnRoute && getFamily(placed.returnRoute.rip);
     const isKept = returnRoute !== null && getFamily(returnRoute.rip) === family;

@@ -13,6 +13,7 @@ import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
  */
 export const setSysctls: Operation = {
   name: 'sysctls',
+  done: 'set the sysctls',
   decide({ sysctls: persistent, modules, placed, director }, facts) {
     const { modules: loaded, agent } = facts;
     const live = omitRebuiltGreSysctls(placed, facts);
@@ -71,6 +72,7 @@ export function isTemporarilySet(
 /** Restores each sysctl that lvsctl set and no longer needs to its original value, if that value is known. */
 export const restoreSysctls: Operation = {
   name: 'former sysctls',
+  done: 'restored the sysctls that are no longer needed',
   decide({ sysctls }, { originals, sysctls: live }) {
     // The sysctls of the GRE device disappear with it, before this operation runs.
     const obsolete = Object.keys(originals).filter((key) => !Object.hasOwn(sysctls, key) && !isGreSysctl(key));

@@ -15,6 +15,7 @@ import { type Change, type Operation, runCommand, toOperationResult } from './ho
  */
 export const tunnelMssOperation: Operation = {
   name: 'segment size',
+  done: 'set the TCP segment size of the routes',
   decide({ placed }, facts) {
     const differing = facts.routes.flatMap((route) => diffRoute(route, placed, facts));
     return toOperationResult(

@@ -11,6 +11,7 @@ type TunnelAction = readonly [Change, ...Command[]];
 
 export const addTunnels: Operation = {
   name: 'tunnels',
+  done: 'set up the tunnels',
   decide({ placed }, facts) {
     const { network, tunnels } = facts;
     const ports = placed.guePorts.filter((port) => !tunnels.guePorts.includes(port));
@@ -60,6 +61,7 @@ function planGreActions({ gre }: Pick<RealserverNetwork, 'gre'>, facts: HostFact
 /** Removes obsolete tunnels that lvsctl created. Other tunnels are not changed. */
 export const removeTunnels: Operation = {
   name: 'former tunnels',
+  done: 'removed the old tunnels',
   decide({ placed: desired }, facts) {
     const { network, tunnels } = facts;
     const placed = getAddedNetwork(facts);

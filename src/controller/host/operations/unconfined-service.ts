@@ -8,6 +8,7 @@ import { listFileChanges } from './managed-files.ts';
 /** Starts the service before a running agent gets its first unconfined command. A starting agent pulls it in itself. */
 export const startUnconfinedService: Operation = {
   name: 'unconfined commands',
+  done: 'started lvs-unconfined.service',
   decide(desired, facts, context) {
     if (!hasUnconfinedCommand(desired.director)) return { nothing: 'no command is unconfined' };
     if (!facts.units[AGENT_UNIT]?.active) return { nothing: `${AGENT_UNIT} starts the service` };
@@ -32,6 +33,7 @@ const IS_STILL_NEEDED = `grep -Eqs '"unconfined": ?true' ${AGENT_PATHS.config}`;
 /** Removes the service after the agent has its new configuration, so that no tracker fails in between. */
 export const removeUnconfinedService: Operation = {
   name: 'former unconfined commands',
+  done: 'removed lvs-unconfined.service',
   decide(desired, facts, context) {
     const path = MANAGED_PATHS.unconfinedUnit;
     if (facts.files[path] === undefined) return { nothing: 'not installed' };

@@ -72,6 +72,7 @@ export function listHeldInstances(agent: AgentFacts | null): string[] {
  */
 export const staleHoldsOperation: Operation = {
   name: 'holds',
+  done: 'allowed the director to become MASTER again',
   decide(_desired, { agent }, { pinned }) {
     const held = listHeldInstances(agent);
     if (held.length === 0 || pinned) return { nothing: held.length === 0 ? 'no holds' : 'the holds are still needed' };

@@ -16,6 +16,24 @@ describe('apply', { timeout: 60_000 }, () => {
     expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
   });
 
+  it('names the action in each progress line', async () => {
+    const lines: string[] = [];
+    await new SimulatedCluster().apply(loadExampleTopology('dr'), {
+      emit: (event) => {
+        if (!('what' in event) || event.host !== 'web2') return;
+        lines.push(event.type === 'step' ? `${event.done}` : event.what);
+      },
+    });
+    expect(lines).toEqual([
+      'configuring the realserver',
+      'updated the configuration files',
+      'set the sysctls',
+      'added the VIPs',
+      'updated the units that restore the settings at boot',
+      'configured the realserver',
+    ]);
+  });
+
   it('converts any topology to any other without leftovers, and realservers never answer ARP for a VIP', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.constantFrom(...NAMES), { minLength: 2, maxLength: 4 }), async (names) => {

@@ -26,6 +26,7 @@ import { isCovered } from './rule-coverage.ts';
 /** The rules for iptables and nftables. A script on the host loads them; managed-files.ts has already written it. */
 export const firewallOperation: Operation = {
   name: 'firewall',
+  done: 'updated the firewall rules',
   decide(desired, facts) {
     const { rules, missing, obsolete } = compareRules(desired, facts, (rule) => !isFirewalldRule(rule));
     const changes = [
@@ -56,6 +57,7 @@ export const firewallOperation: Operation = {
  */
 export const addFirewalldRules: Operation = {
   name: 'firewalld',
+  done: 'added the firewalld rules',
   decide(desired, facts) {
     if (compareRules(desired, facts, isFirewalldRule).obsolete.length > 0)
       return { nothing: 'no further rule is missing' };
@@ -69,6 +71,7 @@ export const addFirewalldRules: Operation = {
  */
 export const addReplacingFirewalldRules: Operation = {
   name: 'replacing firewalld rules',
+  done: 'added the firewalld rules that replace old ones',
   decide(desired, facts, { digest }) {
     const { missing, obsolete } = compareRules(desired, facts, isFirewalldRule);
     if (obsolete.length === 0) return { nothing: 'none' };
@@ -102,6 +105,7 @@ function decideFirewalldAdditions(
 /** Removes obsolete firewalld rules. It runs before the firewall script, which records those rules, is rewritten. */
 export const removeFirewalldRules: Operation = {
   name: 'old firewalld rules',
+  done: 'removed the old firewalld rules',
   decide(desired, facts) {
     const { rules, obsolete } = compareRules(desired, facts, isFirewalldRule);
     const isRunning = facts.firewall.filters.some(isFirewalld) || facts.units['firewalld.service']?.active === true;
