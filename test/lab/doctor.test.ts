@@ -2,7 +2,7 @@
  * Tests diagnostics on a real cluster: doctor finds each injected fault, and events, status and metrics match their
  * schemas.
  */
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
@@ -13,6 +13,8 @@ import { eventually, labForTests } from './lab-for-tests.ts';
 const lab = labForTests();
 const DR = topologyPath('dr');
 const SERVICE = '-t 10.77.1.100:80';
+
+beforeEach(() => apply(lab(), 'dr'));
 
 interface Finding {
   readonly severity: string;
@@ -33,28 +35,30 @@ const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named
   ['web2', 'sysctl -qw net.ipv4.conf.all.arp_ignore=0', '', /^web2: net\.ipv4\.conf\.all\.arp_ignore is 0, must be 1/],
   ['web2', 'systemctl stop nginx', 'systemctl start nginx', /^nothing is listening on 10\.77\.1\.100 port 80 on web2$/],
   [
-    ...(['web1', 'iptables-legacy -I INPUT -p tcp --dport 80 -j DROP'] as const),
-    ...([
-      'iptables-legacy -D INPUT -p tcp --dport 80 -j DROP',
-      /^web1: the firewall .* blocks required traffic: tcp port 80/,
-    ] as const),
+    'web1',
+    'iptables-legacy -I INPUT -p tcp --dport 80 -j DROP',
+    'iptables-legacy -D INPUT -p tcp --dport 80 -j DROP',
+    /^web1: the firewall .* blocks required traffic: tcp port 80/,
   ],
   ['lb1', `ipvsadm -d ${SERVICE} -r 10.77.1.21:80`, '', /^another program changed the IPVS table on lb1/],
 ];
 
 it('doctor reports each of five successive faults, and none after they are repaired', async () => {
-  await apply(lab(), 'dr');
+  const repairs: (readonly [Machine, string])[] = [];
+  const repair = () => Promise.all(repairs.splice(0).map(([machine, command]) => sh(lab(), machine, command)));
+  onTestFinished(async () => void (await repair()));
   await eventually(
     findProblems,
     (found) => found.length === 0 || found.every(({ what }) => /IPVS table/.test(what)),
     60_000,
   );
-  for (const [machine, breakCommand, , pattern] of FAULTS) {
+  for (const [machine, breakCommand, repairCommand, pattern] of FAULTS) {
     await sh(lab(), machine, breakCommand);
+    if (repairCommand !== '') repairs.push([machine, repairCommand]);
     await eventually(findProblems, hasFinding(pattern), 30_000);
   }
   expect((await lvsctl(lab(), ['doctor', DR])).exitCode).toBe(2);
-  for (const [machine, , repairCommand] of FAULTS) if (repairCommand !== '') await sh(lab(), machine, repairCommand);
+  await repair();
   await apply(lab(), 'dr');
   // doctor keeps reporting an external change of the IPVS table for ten minutes.
   await eventually(findProblems, (found) => found.every(({ what }) => /IPVS table on lb1/.test(what)), 60_000);
@@ -73,7 +77,9 @@ it('events, status and metrics match their documented formats', async () => {
 
 it('ipvsadm -R accepts the output of export, and ipvsadm -S prints the same rules', async () => {
   for (const name of ['nat', 'fwmark', 'ipv6']) {
-    const { stdout } = await lvsctl(lab(), ['export', 'ipvsadm', topologyPath(name)]);
+    const { exitCode, stdout, stderr } = await lvsctl(lab(), ['export', 'ipvsadm', topologyPath(name)]);
+    expect(exitCode, stderr).toBe(0);
+    expect(stdout).toMatch(/^-A .*\n-a /);
     const table = await sh(lab(), 'web3', `ipvsadm -C; ipvsadm -R <<'END'\n${stdout}\nEND\nipvsadm -Sn; ipvsadm -C`);
     expect(table.trim().split('\n').sort()).toEqual(stdout.trim().split('\n').sort());
   }

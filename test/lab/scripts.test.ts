@@ -21,9 +21,12 @@ const VIP = '10.77.1.100';
 const ROOT = { user: 'root' };
 const UNCONFINED = { user: 'root', unconfined: true } as const;
 let folder = '';
+/** The end of the journal when the current test started. */
+let cursor = '';
 
 const onDirector = async (text: string): Promise<string> => (await sh(lab(), 'lb1', text)).trim();
-const readJournal = (): Promise<string> => onDirector('journalctl -b -o cat -u lvs-agent -u lvs-unconfined');
+const readJournal = (): Promise<string> =>
+  onDirector(`journalctl -b -o cat -u lvs-agent -u lvs-unconfined --after-cursor='${cursor}'`);
 const waitForOutput = (text: string, expected: RegExp) =>
   eventually(
     () => onDirector(`{ ${text}; } 2>&1 || :`),
@@ -65,7 +68,15 @@ beforeAll(async () => {
   await onDirector('setcap cap_net_raw=ep /usr/bin/ping');
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
-beforeEach(() => onTestFailed(async () => console.error((await readJournal()).slice(-4000))));
+
+/** Each test starts with a director that has no agent, and nothing that the commands of another test left behind. */
+beforeEach(async () => {
+  await expectSuccess('destroy', {});
+  await onDirector(`[ ! -e /run/daemon ] || kill $(sort -u /run/daemon) || :
+rm -f /run/daemon /run/hang /etc/runs /etc/stopped /etc/by-sudo /srv/private/a; echo 60 >/proc/sys/vm/swappiness`);
+  cursor = await onDirector("journalctl -q -n 0 --show-cursor | sed 's/^-- cursor: //'");
+  onTestFailed(async () => console.error((await readJournal()).slice(-4000)));
+});
 
 describe('before the agent is installed', () => {
   async function runTrial(text: string, settings: Partial<TrialCommand> = {}) {
@@ -124,12 +135,15 @@ const SANDBOXED = {
 };
 
 describe('in the sandbox', () => {
-  it('ordinary trackers pass, and the director has no service for unconfined commands', async () => {
+  beforeEach(async () => {
     await expectSuccess('apply', SANDBOXED, {
       master: 'systemctl restart systemd-sysctl && grep CapEff /proc/self/status; touch /srv/private/a /etc/a',
       any: 'setsid sleep 5 >/dev/null & echo',
       ...ROOT,
     });
+  });
+
+  it('ordinary trackers pass, and the director has no service for unconfined commands', async () => {
     await waitForVip(1);
     expect(await onDirector('ls /etc/systemd/system /run/lvs-agent')).not.toContain('unconfined');
   });
@@ -165,13 +179,27 @@ describe('unconfined', () => {
 
   const countFailures = async () => (await readJournal()).match(/script \w+ is down/g)?.length;
 
+  beforeEach(async () => {
+    await expectSuccess('apply', { ping: SANDBOXED.ping });
+    await expectSuccess('apply', scripts, notify);
+    await waitForVip(1);
+  });
+
+  /** Makes a tracker hang, so that the instance goes to FAULT and its notify command starts a daemon. */
+  async function startDaemon(): Promise<void> {
+    await onDirector('touch /run/hang');
+    await waitForJournal(/script root is down: the shell command timed out after 3000 ms/);
+    await waitForJournal(/"fault".*succeeded: .*FAULT/);
+    await onDirector('rm /run/hang');
+    await waitForVip(1);
+  }
+
   async function expectDaemonToRun(): Promise<void> {
     await onDirector('rm /run/daemon');
     await waitForOutput('wc -l </run/daemon', /^[2-9]/);
   }
 
   it('a running agent gets commands that write under /etc and /proc/sys and use sudo', async () => {
-    await expectSuccess('apply', scripts, notify);
     await waitForOutput('cat /proc/sys/vm/swappiness; ls /etc/by-sudo /srv/private/a', /^61\n\S+\n\S+$/);
     await expectSuccess('plan', scripts, notify);
   });
@@ -184,17 +212,14 @@ describe('unconfined', () => {
   });
 
   it('a hanging command is killed, and a daemon outlives its command and restarts of the units', async () => {
-    await onDirector('touch /run/hang');
-    await waitForJournal(/script root is down: the shell command timed out after 3000 ms/);
-    await waitForJournal(/"fault".*succeeded: .*FAULT/);
-    await onDirector('rm /run/hang');
-    await waitForVip(1);
+    await startDaemon();
     expect(await onDirector('pgrep -cf "^sleep 1234" || :')).toBe('0');
     await onDirector('systemctl restart lvs-agent; systemctl restart lvs-unconfined');
     await expectDaemonToRun();
   });
 
   it('trackers and the daemon keep running during an upgrade', async () => {
+    await startDaemon();
     const before = { failures: await countFailures(), release: await onDirector('readlink /opt/lvs-agent/current') };
     const program = join(await buildNextVersion(['agent.mjs']), 'bin/lvsctl');
     const args = ['apply', join(folder, 'topology.yaml'), '--yes', '-i', lab().paths.inventory];
@@ -206,6 +231,7 @@ describe('unconfined', () => {
   });
 
   it('removing the key removes the service without a failover, and the daemon keeps running', async () => {
+    await startDaemon();
     const before = await countFailures();
     await expectSuccess('apply', { ping: SANDBOXED.ping });
     expect(await onDirector('ls /etc/systemd/system /run/lvs-agent')).not.toContain('unconfined');
@@ -214,7 +240,6 @@ describe('unconfined', () => {
   });
 
   it('commands run during a shutdown and after the boot, and destroy removes the service', async () => {
-    await expectSuccess('apply', scripts, notify);
     await reboot(lab(), 'lb1');
     await waitForVip(1);
     expect(await onDirector('cat /etc/stopped; rm /etc/stopped')).toBe('web');

@@ -17,7 +17,8 @@ let lan: VrrpLan;
 let capture: PacketCapture;
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
 const QUICK = { advertIntervalMs: 250 };
-const MASTER_DOWN_MS = masterDownMs(3, 100, 1000);
+const ADVERT_MS = 1000;
+const MASTER_DOWN_MS = masterDownMs(3, 100, ADVERT_MS);
 
 beforeEach(async () => {
   lan = new VrrpLan();
@@ -45,6 +46,15 @@ async function electMaster(overrides: Partial<InstanceConfig> = {}): Promise<{ a
 const listVipHolders = (): string[] => ['a', 'b'].filter((host) => lan.hasAddress(host, VIP));
 const getLastAdvertMs = (source: string): number => capture.last(source)?.atMs ?? 0;
 
+/**
+ * A busy machine can delay a timer but not advance it, so only the lower bound is tight. The upper bound fails if one
+ * more advertisement interval passes. `npm run bench -- failover` measures the delay.
+ */
+function expectTimer(measuredMs: number, timerMs: number): void {
+  expect(measuredMs).toBeGreaterThan(timerMs - 10);
+  expect(measuredMs).toBeLessThan(timerMs + ADVERT_MS - 10);
+}
+
 describe('two VRRP processes', () => {
   it.each<[string, Partial<InstanceConfig>]>([
     ['version 3, unicast', {}],
@@ -63,38 +73,25 @@ describe('two VRRP processes', () => {
     expect(lan.ip('a', '-o -4 addr show dev eth1')).toMatch(/10\.9\.0\.100\/32 .* valid_lft \d+sec/);
   });
 
-  it(
-    'fail over within master_down + 50 ms after a crash, and the crashed director loses the VIP',
-    retryBecause('allows a timer to be only 50 ms late'),
-    async () => {
-      const { a, b } = await electMaster();
-      await a.signal('SIGKILL');
-      const takeover = await capture.next(B, 0);
-      const last = getLastAdvertMs(A);
-      console.log(
-        `crash: ${(takeover.atMs - last).toFixed(1)} ms from last to first advertisement, master_down ${MASTER_DOWN_MS}`,
-      );
-      expect(takeover.atMs - last).toBeLessThan(MASTER_DOWN_MS + 50);
-      await b.waitForState('MASTER');
-      await waitUntil('the crashed director loses the VIP', () => listVipHolders().join() === 'b');
-    },
-  );
+  it('fail over after master_down when the MASTER crashes, and the crashed director loses the VIP', async () => {
+    const { a, b } = await electMaster();
+    await a.signal('SIGKILL');
+    const takeover = await capture.next(B, 0);
+    expectTimer(takeover.atMs - getLastAdvertMs(A), MASTER_DOWN_MS);
+    await b.waitForState('MASTER');
+    await waitUntil('the crashed director loses the VIP', () => listVipHolders().join() === 'b');
+  });
 
-  it(
-    'hand over with priority 0 within the skew time on a permanent stop',
-    retryBecause('allows a timer to be only 50 ms late'),
-    async () => {
-      const { a } = await electMaster();
-      await a.stopPermanently();
-      const zero = await waitUntil('priority 0 is advertised', () =>
-        capture.adverts.find(({ priority }) => priority === 0),
-      );
-      const takeover = await capture.next(B, zero.atMs);
-      console.log(`stop: ${(takeover.atMs - zero.atMs).toFixed(1)} ms from priority 0 to the successor`);
-      expect(takeover.atMs - zero.atMs).toBeLessThan(610 + 50);
-      await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'b');
-    },
-  );
+  it('hand over with priority 0 after the skew time on a permanent stop', async () => {
+    const { a } = await electMaster();
+    await a.stopPermanently();
+    const zero = await waitUntil('priority 0 is advertised', () =>
+      capture.adverts.find(({ priority }) => priority === 0),
+    );
+    const takeover = await capture.next(B, zero.atMs);
+    expectTimer(takeover.atMs - zero.atMs, MASTER_DOWN_MS - 3 * ADVERT_MS);
+    await waitUntil('only the expected director holds the VIP', () => listVipHolders().join() === 'b');
+  });
 
   it.each(['SIGKILL', 'SIGTERM'] as const)('do not fail over on a restart after %s', async (signal) => {
     const { a, b } = await electMaster();

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCtl } from '../../src/agent/api/ctl-command.ts';
 import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 import { SmtpServer } from './smtp-server.ts';
@@ -15,24 +15,23 @@ import { WebhookServer } from './webhook-server.ts';
 const TOKEN = 't0ken-of-the-webhook';
 /** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
 const host = randomInt(1, 250);
-const [lb1, lb2] = [new SshDirector('lb1'), new SshDirector('lb2')];
-const both = [lb1, lb2];
-const [hook, mail] = [new WebhookServer(), new SmtpServer()];
+let lb1: SshDirector;
+let lb2: SshDirector;
+let both: readonly SshDirector[];
+let hook: WebhookServer;
+let mail: SmtpServer;
 let base = '';
 let files: readonly string[];
-let generation = 1;
 
 const webhook = (keys: string) => `webhook: { url: "${hook.url}/${TOKEN}", ${keys} }`;
 const write = (alerts: string) => writeClusterFiles(lb1.agent.folder, `${base}\nalerts: { ${alerts} }\n`, both);
 
 async function configure(alerts: string): Promise<void> {
   files = write(alerts);
-  generation++;
   for (const { name, agent } of both) {
-    const stored = storedConfig(`${base}\nalerts: { ${alerts} }\n`, { self: name, generation, hash: `h${generation}` });
+    const stored = storedConfig(`${base}\nalerts: { ${alerts} }\n`, { self: name, generation: 2, hash: 'h2' });
     expect(await agent.request('PUT', '/v1/config', stored)).toMatchObject({ status: 200 });
   }
-  hook.received.length = 0;
 }
 
 async function lvsctl(...args: string[]) {
@@ -47,7 +46,9 @@ const ctl = () => runCtl(join(lb1.agent.folder, 'control.sock'), ['alert', 'test
 const listAlarms = async () => (await lb1.agent.state()).alarms.filter((alarm) => alarm.includes(' by '));
 
 describe.runIf(userInfo().uid === 0)('lvsctl alert test', { timeout: 120_000 }, () => {
-  beforeAll(async () => {
+  beforeEach(async () => {
+    [lb1, lb2, hook, mail] = [new SshDirector('lb1'), new SshDirector('lb2'), new WebhookServer(), new SmtpServer()];
+    both = [lb1, lb2];
     await Promise.all([hook.start(), mail.start()]);
     base = webTopology({ ports: [(await lb1.agent.realserver(1)).port] })
       .replace('timeout: 150ms', 'timeout: 20s') // A probe that times out on a busy machine would raise an alert.
@@ -55,7 +56,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl alert test', { timeout: 120_000 }, 
     await Promise.all(both.map((director) => director.start(base)));
     await Promise.all(both.map((director) => director.listen()));
   }, 120_000);
-  afterAll(() => Promise.all([...both.map((director) => director.end()), hook.stop(), mail.stop()]));
+  afterEach(() => Promise.all([...both.map((director) => director.end()), hook.stop(), mail.stop()]));
 
   it('fails if a director has no channel, or not that of the topology', async () => {
     files = write(webhook('format: slack'));
@@ -110,6 +111,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl alert test', { timeout: 120_000 }, 
   });
 
   it('says that an agent without the route is too old, and still tests the other director', async () => {
+    await configure(webhook('format: json'));
     await lb2.agent.stop();
     const old = createServer((_request, response) => response.writeHead(404).end('{"error":"no such path"}'));
     Object.assign(old, { httpAllowHalfOpen: true });

@@ -90,7 +90,7 @@ it('ignores a missing sysctl, logs a write error once, and restores the value wh
   temporary.setWanted({ 'net.a': '1' });
   sysctls.isReadOnly = true;
   for (let round = 0; round < 3; round++) temporary.setWanted({});
-  expect(lines.map((line) => line.slice(0, 40))).toEqual(['<3>cannot set sysctl net.a: EROFS kind=a']);
+  expect(lines).toEqual(['<3>cannot set sysctl net.a: EROFS kind=agent code=agent.sysctl_write_failed\n']);
   sysctls.isReadOnly = false;
   temporary.setWanted({});
   expect(values()['net.a']).toBe('0');

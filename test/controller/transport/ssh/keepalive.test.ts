@@ -8,8 +8,10 @@ afterEach(() => void vi.useRealTimers());
 it('reports a timeout once after 30 s without data', () => {
   const giveUp = vi.fn();
   watchForDeadConnection(new PassThrough(), giveUp);
-  vi.advanceTimersByTime(25_000);
+  vi.advanceTimersByTime(29_999);
   expect(giveUp).not.toHaveBeenCalled();
+  vi.advanceTimersByTime(1);
+  expect(giveUp).toHaveBeenCalledTimes(1);
   vi.advanceTimersByTime(60_000);
   expect(giveUp).toHaveBeenCalledTimes(1);
 });

@@ -44,18 +44,18 @@ function press(...keys: string[]): { readonly store: Store; readonly commands: s
 }
 
 it.each([
-  ['5 B enter', []],
-  ['5 B right right enter', ['block 198.51.100.1 --for 1h']],
-  ['5 B left enter', ['block 198.51.100.1']],
-  ['5 j U right enter', ['unblock 203.0.113.0/24']],
-  ['5 j j U right enter', ['unblock 2001:db8::7']],
-  ['5 U right enter', []],
-  ['1 j W 7 enter left enter', ['weight web1 7 --service http --for 1h']],
-  ['8 U enter', []],
-  ['8 U right enter', ['weight web1 --reset --service http']],
-  ['8 j U right enter', ['undrain web2']],
-  ['8 G U right enter', ['unblock 2001:db8::7']],
-])('runs for the keys %s the commands %j', (keys, commands) => {
+  ['cancels a block by default', '5 B enter', []],
+  ['blocks a client for one hour', '5 B right right enter', ['block 198.51.100.1 --for 1h']],
+  ['blocks a client without an end time', '5 B left enter', ['block 198.51.100.1']],
+  ['unblocks the network that contains a client', '5 j U right enter', ['unblock 203.0.113.0/24']],
+  ['unblocks a client that only one director blocks', '5 j j U right enter', ['unblock 2001:db8::7']],
+  ['does not unblock a client that is not blocked', '5 U right enter', []],
+  ['sets a weight for one hour', '1 j W 7 enter left enter', ['weight web1 7 --service http --for 1h']],
+  ['cancels the removal of an override by default', '8 U enter', []],
+  ['resets a weight in the overrides view', '8 U right enter', ['weight web1 --reset --service http']],
+  ['ends a drain in the overrides view', '8 j U right enter', ['undrain web2']],
+  ['ends a block in the overrides view', '8 G U right enter', ['unblock 2001:db8::7']],
+])('%s', (_behaviour, keys, commands) => {
   expect(press(...keys.split(' ')).commands).toEqual(commands);
 });
 
