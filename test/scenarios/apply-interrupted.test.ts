@@ -70,7 +70,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
         ['lb1', 'director'],
         ['lb2', 'director'],
       ])
-        expect(screen).toMatch(new RegExp(`^  ${name} +● changed +\\d+s  ${what}: \\d+ change`, 'm'));
+        expect(screen).toMatch(new RegExp(`^  ${name} +● changed +\\d+s  configured the ${what} \\(\\d+ change`, 'm'));
       expect(screen).not.toMatch(/busy|x1b/);
     } finally {
       await terminal.close();

@@ -92,7 +92,7 @@ export class ApplyVerifier {
         awaitsRecovery: true,
         isAwaited: (finding, state) =>
           isRelevant(finding) && isWorthWaitingFor(config, finding, state.views, this.#history),
-        onWait: ({ message }) => firstHost && reportActivity(run, firstHost, message),
+        onWait: ({ message }) => firstHost && reportActivity(run, firstHost, `verifying the cluster: ${message}`),
       });
       const paths = await this.#verifyPaths(
         run,
@@ -134,7 +134,7 @@ export class ApplyVerifier {
         finding.severity === 'not-verified'
           ? finding.director === director
           : judge({ findings: [finding], views }).length > 0,
-      onWait: ({ message }) => reportActivity(run, host, message),
+      onWait: ({ message }) => reportActivity(run, host, `verifying the director: ${message}`),
     });
     const regressions = judge(state);
     if (regressions.length > 0) return regressions;

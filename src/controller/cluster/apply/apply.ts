@@ -199,7 +199,7 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[], time: PollClock): Promise<boolean> {
   const findObstacle = ({ facts }: HostRun): string | null => {
     const { leaving = [] } = facts.agent?.state?.ipvs ?? {};
-    return leaving.length === 0 ? null : `draining removed realservers: ${leaving.join(', ')}`;
+    return leaving.length === 0 ? null : `removed realservers still have connections: ${leaving.join(', ')}`;
   };
   const wait = { intervalMs: POLL_MS, timeoutMs: REMOVAL_DRAIN_TIMEOUT_MS, isStale: true, canStop: true, time };
   const end = await waitForAgents(run, directors, { ...wait, findObstacle });

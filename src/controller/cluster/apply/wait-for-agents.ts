@@ -33,7 +33,7 @@ export async function waitForAgents(
       return hosts.flatMap((host) => [findObstacle(host)].flatMap((why) => (why === null ? [] : [{ host, why }])));
     },
     isDone: (found) => !found?.length,
-    onWait: (found) => found?.forEach(({ host, why }) => void reportActivity(run, host, why)),
+    onWait: (found) => found?.forEach(({ host, why }) => void reportActivity(run, host, `waiting: ${why}`)),
   });
   const [first] = waiting ?? [];
   if (first === undefined) return waiting !== null;

@@ -68,7 +68,9 @@ async function waitUntilDrained(
   deadline: number,
 ): Promise<boolean> {
   const findObstacle = ({ facts: { agent } }: HostRun): string | null =>
-    agent?.state && !hasDrainingDestination(agent.state, addresses) ? null : `draining the removed host ${name}`;
+    agent?.state && !hasDrainingDestination(agent.state, addresses)
+      ? null
+      : `the removed host ${name} still has connections`;
   const wait = {
     intervalMs: POLL_MS,
     timeoutMs: deadline - performance.now(),
