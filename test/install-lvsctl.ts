@@ -1,4 +1,4 @@
-/** Installs the committed state of this repository with the commands in the README. */
+/** Installs the committed state of this repository with the commands in the README and the manual. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -15,11 +15,11 @@ chown -R nobody: "$HOME"
 cd "$HOME"
 exec setpriv --reuid=nobody --regid=nogroup --clear-groups sh -ec "$0"`;
 
-function findReadmeCommand(start: string) {
-  const line = readFileSync(join(ROOT, 'README.md'), 'utf8')
+function findCommand(page: string, start: string) {
+  const line = readFileSync(join(ROOT, page), 'utf8')
     .split('\n')
     .find((text) => text.startsWith(start));
-  if (line === undefined) throw new Error(`the README has no command that starts with: ${start}`);
+  if (line === undefined) throw new Error(`${page} has no command that starts with: ${start}`);
   return line.replace(/ +#.*/, '');
 }
 
@@ -28,8 +28,8 @@ export async function installLvsctl(source: 'tarball' | 'git', home: string) {
   await execa('git', ['clone', '--quiet', '--depth=1', `file://${ROOT}`, join(home, 'lvsctl')]);
   const install =
     source === 'git'
-      ? findReadmeCommand('npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
-      : `cd lvsctl; ${findReadmeCommand('npm pack')}; cd`;
+      ? findCommand('docs/installation.md', 'npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
+      : `cd lvsctl; ${findCommand('README.md', 'npm pack')}; cd`;
   const { stdout: registry } = await execa('npm', ['config', 'get', 'registry'], { cwd: home });
   const kept = Object.entries(process.env).filter(([name]) =>
     /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name),

@@ -25,6 +25,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['block-and-weight'],
   ['alerts'],
   ['installation'],
+  ['manual'],
   ['handover'],
   ['vrrp-changes'],
   ['two-nodes'],

@@ -88,7 +88,7 @@ it('hands the MASTER role over without losing a request or a connection in DR', 
   const held = startLongLivedConnections(lab(), DR_URL, { connections: 20, freshSource: true });
   try {
     await held.until(({ held: open }) => open.length === 20, 30_000);
-    // --no-wait: one stale entry can keep the command waiting for minutes (docs/failover.md), without affecting clients
+    // --no-wait: one stale entry can keep the command waiting for minutes (docs/limitations.md), without affecting clients
     await withoutFailedRequests(lab(), [DR_URL], () =>
       runJson(['failover', '--to', 'lb2', '--yes', '--no-wait'], 'failover.json'),
     );

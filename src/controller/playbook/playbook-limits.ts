@@ -1,4 +1,4 @@
-/** The limits on a playbook, in addition to those on every input file. docs/playbooks.md lists them for users. */
+/** The limits on a playbook, in addition to those on every input file. See docs/reference/input-limits.md. */
 import { INPUT_LIMITS } from '../../model/config/input-limits.ts';
 
 export const PLAYBOOK_LIMITS = {

@@ -1,6 +1,6 @@
 /**
  * The limits on what lvsctl reads. Each is well above real use, and low enough that lvsctl can refuse a larger input
- * quickly. docs/writing-topologies.md lists them for users.
+ * quickly. docs/reference/input-limits.md lists them for users.
  */
 
 export const INPUT_LIMITS = {

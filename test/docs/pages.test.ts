@@ -1,31 +1,16 @@
 /** Keeps the manual correct: generated pages are current, example topologies are valid, and links resolve. */
-import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isMap, isScalar, parseDocument, type YAMLMap } from 'yaml';
-import { GENERATED_PAGES } from '../bin/reference/generated-pages.ts';
-import { toAnchor } from '../bin/reference/markdown.ts';
-import { listKeyDocs } from '../src/model/config/explain-keys.ts';
-import { loadTopology } from '../src/model/config/load-topology.ts';
+import { GENERATED_PAGES } from '../../bin/reference/generated-pages.ts';
+import { toAnchor } from '../../bin/reference/markdown.ts';
+import { listKeyDocs } from '../../src/model/config/explain-keys.ts';
+import { loadTopology } from '../../src/model/config/load-topology.ts';
 
-const ROOT = resolve(import.meta.dirname, '..');
-const PAGES = ['README.md', ...globSync('docs/**/*.md', { cwd: ROOT }).sort()];
+import { listBlocks, PAGES, ROOT, read, readProse } from './pages.ts';
+
 const BASE_TOPOLOGY = 'inventory/topologies/dr.yaml';
-const FENCED_BLOCK = /^( *)```(\w*)\n(.*?)^\1```$/gms;
-
-function read(path: string): string {
-  return readFileSync(resolve(ROOT, path), 'utf8');
-}
-
-function listYamlBlocks(page: string) {
-  const text = read(page);
-  return [...text.matchAll(FENCED_BLOCK)]
-    .filter(([, , language]) => language === 'yaml')
-    .map(({ index, 1: indent = '', 3: body = '' }) => ({
-      place: `${page}:${text.slice(0, index).split('\n').length}`,
-      yaml: body.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
-    }));
-}
 
 /** Maps are merged; lists and scalars are replaced. Works on nodes, so that scalars keep their quotes. */
 function mergeInto(base: YAMLMap, fragment: YAMLMap): void {
@@ -48,10 +33,6 @@ function findTopologyErrors(yaml: string): string[] {
   const loaded = loadTopology(isComplete ? yaml : String(merged), '/cluster/topology.yaml');
   const problems = 'problems' in loaded ? loaded.problems : [];
   return problems.filter(({ severity }) => severity === 'error').map(({ path, message }) => `${path}: ${message}`);
-}
-
-function readProse(page: string): string {
-  return read(page).replaceAll(FENCED_BLOCK, '');
 }
 
 /** As on GitHub, the second heading with the same text gets the suffix `-1`. */
@@ -89,8 +70,8 @@ describe('generated pages', () => {
 });
 
 describe('example topologies', () => {
-  it.each(PAGES.flatMap(listYamlBlocks))('$place is valid', ({ yaml }) => {
-    expect(findTopologyErrors(yaml)).toEqual([]);
+  it.each(PAGES.flatMap((page) => listBlocks(page, 'yaml')))('$place is valid', ({ body }) => {
+    expect(findTopologyErrors(body)).toEqual([]);
   });
 
   it.each([
@@ -109,8 +90,8 @@ describe('links', () => {
     expect(listLinkTargets(page).filter((target) => !isResolvable(target))).toEqual([]);
   });
 
-  it('lists every page in the README', () => {
-    const linked = ['README.md', ...listLinkTargets('README.md')];
+  it('lists every page in the index', () => {
+    const linked = ['README.md', 'docs/README.md', ...listLinkTargets('docs/README.md')];
     expect(PAGES.filter((page) => !linked.includes(page))).toEqual([]);
   });
 
