@@ -4,18 +4,29 @@ import { enableCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { type Command, CommanderError } from 'commander';
 import { getCacheFolder } from './controller/cache-folder.ts';
-import { CATALOGUE, COMMAND_GROUPS } from './controller/commands/command-list.ts';
+import { CATALOGUE, type CatalogueEntry, COMMAND_GROUPS } from './controller/commands/command-list.ts';
 import { rootCommand } from './controller/commands/root-command.ts';
 import { EXIT } from './controller/output/exit-code.ts';
 import { reportFailure } from './controller/output/report-error.ts';
 
-/** Returns the first argument that is neither an option nor an option's value. For `help COMMAND`, returns COMMAND. */
-function findCommandName(argv: readonly string[]): string | undefined {
-  const [first, second] = argv.filter(
+/** Returns the position of the first argument that is neither an option nor an option's value, or -1. */
+function findCommandIndex(argv: readonly string[]): number {
+  return argv.findIndex(
     (arg, index) =>
       !arg.startsWith('-') && !/^(-t|-i|--topology|--inventory|--vault-password-file)$/.test(argv[index - 1] ?? ''),
   );
-  return first === 'help' ? second : first;
+}
+
+function findCommand(argv: readonly string[]): CatalogueEntry | undefined {
+  const commandName = argv[findCommandIndex(argv)];
+  return CATALOGUE.find(({ name }) => name === commandName);
+}
+
+/** Turns `help lab up` into `lab up --help`, because commander's own `help` ignores subcommands. */
+function expandHelpCommand(argv: readonly string[]): readonly string[] {
+  const index = findCommandIndex(argv);
+  const rest = argv.toSpliced(index, 1);
+  return argv[index] === 'help' && findCommand(rest) !== undefined ? [...rest, '--help'] : argv;
 }
 
 /**
@@ -30,8 +41,7 @@ function inheritSettings(command: Command, program: Command): Command {
 
 async function buildProgram(argv: readonly string[]): Promise<Command> {
   const program = rootCommand();
-  const commandName = findCommandName(argv);
-  const entry = CATALOGUE.find(({ name }) => name === commandName);
+  const entry = findCommand(argv);
   if (entry) return program.addCommand(inheritSettings(await entry.load(), program));
   for (const { task, commands } of COMMAND_GROUPS) {
     program.commandsGroup(`${task}:`);
@@ -47,7 +57,7 @@ for (const stream of [process.stdout, process.stderr]) stream.on('error', () => 
 // The cache saves a tenth of the processor time of `plan`. Node.js works without it if the folder is not writable.
 enableCompileCache(join(getCacheFolder(), 'compiled'));
 
-const argv = process.argv.slice(2);
+const argv = expandHelpCommand(process.argv.slice(2));
 try {
   const program = await buildProgram(argv);
   await program.parseAsync(argv.length > 0 ? argv : ['--help'], { from: 'user' });

@@ -42,9 +42,10 @@ describe('lvsctl', () => {
     expect(sections.filter((section) => section.startsWith('Commands:'))).toEqual([]);
   });
 
-  it('prints the same text for `help COMMAND` as for `COMMAND --help`', async () => {
-    const [help, option] = await Promise.all([run('help', 'drain'), run('drain', '--help')]);
-    expect(help).toContain('--wait');
+  it.each(['drain', 'lab up'])('prints the same text for `help %s` as for --help', async (command) => {
+    const words = command.split(' ');
+    const [help, option] = await Promise.all([run('help', ...words), run(...words, '--help')]);
+    expect(help).toContain(`Usage: lvsctl ${command} `);
     expect(help).toBe(option);
   });
 });
