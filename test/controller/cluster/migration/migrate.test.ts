@@ -2,7 +2,7 @@
  * Tests migrating a keepalived pair one director at a time and rolling back, including when lvsctl is killed at any
  * point.
  */
-import { describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import {
   buildClusterSnapshot,
   findKeepalivedDirectors,
@@ -10,6 +10,10 @@ import {
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
+
+// Unit files share their modules. Without a reset, a module that an earlier file has loaded keeps the real hand-over.
+vi.hoisted(() => vi.resetModules());
+afterAll(() => void vi.resetModules());
 
 // The hand-over waits on real timers and has its own tests.
 vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async (original) => ({
