@@ -12,7 +12,7 @@ import { listBlocks, PAGES, ROOT, read, readProse } from './pages.ts';
 
 /** A program, and its arguments up to a comment, a pipe, a redirection, or the two spaces before an explanation. */
 const INVOCATION =
-  /(?<=^ *|[(&|$] ?|-- |bin\/)(lvsctl|lvs-agent ctl|npm run) ((?:'[^']*'|"[^"]*"|(?! {2})[^#|>&;)\n])+)/gm;
+  /(?<=^ *|[(&|$] ?|-- |sudo |bin\/)(lvsctl|lvs-agent ctl|npm run) ((?:'[^']*'|"[^"]*"|(?! {2})[^#|>&;)\n])+)/gm;
 /** A sentence may leave out `lvsctl`, as in `apply --limit`. */
 const SHORT_FORM = new RegExp(`^(?=(?:${CATALOGUE.map(({ name }) => name).join('|')}) (?:\\w+ )?--)`);
 const PLACEHOLDER = /^[A-Z]+$/;
@@ -20,9 +20,10 @@ const PLACEHOLDER = /^[A-Z]+$/;
 /** A sentence may name a command or an option without its arguments. */
 const INCOMPLETE = ['missingArgument', 'optionMissingArgument', 'help'].map((code) => `commander.${code}`);
 
-function disarm(command: Command): Command {
+/** Keeps the parser of a command and its subcommands, but removes their actions and output. */
+function removeActions(command: Command): Command {
   command.exitOverride().configureOutput({ writeOut: () => {}, writeErr: () => {} });
-  for (const child of command.commands) disarm(child);
+  for (const child of command.commands) removeActions(child);
   return command.commands.length === 0 || command.registeredArguments.length > 0 ? command.action(() => {}) : command;
 }
 
@@ -32,11 +33,11 @@ async function checkLvsctl(args: readonly string[], isComplete: boolean) {
   const key = args[0] === 'explain' ? args[1] : undefined;
   if (key !== undefined && !PLACEHOLDER.test(key) && explainKey(key).found.length === 0) return `unknown key ${key}`;
   try {
-    await disarm(program).parseAsync([...args], { from: 'user' });
+    await removeActions(program).parseAsync([...args], { from: 'user' });
     return null;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    const isPlaceholder = /'[A-Z]+'/.test(error.message);
+    const isPlaceholder = /(argument|command|value) '[A-Z]+'/.test(error.message);
     return error.exitCode === 0 || isPlaceholder || (!isComplete && INCOMPLETE.includes(error.code))
       ? null
       : error.message;
@@ -58,8 +59,12 @@ function checkNpmScript([script = '', , first]: readonly string[]) {
 
 async function findErrors(text: string, isComplete: boolean): Promise<string[]> {
   const errors: string[] = [];
-  for (const [command, program, rest = ''] of text.matchAll(INVOCATION)) {
-    const args = splitWords(rest) ?? [];
+  for (const [command, program, rest = ''] of text.replaceAll(/ *\\\n */g, ' ').matchAll(INVOCATION)) {
+    const args = splitWords(rest);
+    if (args === undefined) {
+      errors.push(`${command}: a quote is not closed`);
+      continue;
+    }
     const missing = args.find((arg) => /^(inventory|playbooks|test)\//.test(arg) && !existsSync(join(ROOT, arg)));
     const check = program === 'lvsctl' ? checkLvsctl : program === 'npm run' ? checkNpmScript : checkCtl;
     const error = missing === undefined ? await check(args, isComplete) : `no file ${missing}`;
@@ -92,6 +97,9 @@ it.each(PAGES)('%s has only commands that the programs accept', async (page) => 
 
 it.each([
   'lvsctl aply',
+  'sudo lvsctl aply',
+  'lvsctl drain web1 \\\n  --now',
+  "lvsctl drain web1 --reason 'disk",
   'lvsctl apply --yess    # a comment',
   '$ lvsctl drain',
   'lvsctl lock free',

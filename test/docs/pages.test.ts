@@ -85,6 +85,13 @@ describe('example topologies', () => {
   });
 });
 
+it.each(PAGES)('%s has only kinds of code block that the tests know', (page) => {
+  const languages = read(page).match(/(?<=^ *```)\w+/gm) ?? [];
+  expect(languages.filter((name) => !['sh', 'console', 'yaml', 'yml', 'text', 'ts', 'json'].includes(name))).toEqual(
+    [],
+  );
+});
+
 describe('links', () => {
   it.each(PAGES)('%s links only to files and headings that exist', (page) => {
     expect(listLinkTargets(page).filter((target) => !isResolvable(target))).toEqual([]);

@@ -1,5 +1,4 @@
 /** Types the commands of the manual that need hosts into a shell, in a new home folder, and compares their output. */
-import { spawn } from 'node:child_process';
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +9,7 @@ import { stopLab } from '../../vm-lab/lifecycle.ts';
 import { LAB_PAGES, parseConsoleBlock, toOutputPattern } from '../docs/console-examples.ts';
 import { listBlocks, ROOT, read } from '../docs/pages.ts';
 import { TEST_LAB } from './lab-for-tests.ts';
+import { startLabGuard } from './start-lab-guard.ts';
 
 const TIMEOUT_MS = 900_000;
 let home = '';
@@ -26,16 +26,7 @@ beforeEach(async () => {
   await stopLab(getLabPaths(TEST_LAB));
   home = await mkdtemp(join(tmpdir(), 'manual-'));
   for (const name of ['bin', 'inventory']) await symlink(join(ROOT, name), join(home, name));
-  const guard = spawn(process.execPath, [join(import.meta.dirname, 'lab-guard.ts'), DEFAULT_NAME], {
-    env: { ...process.env, ...getEnvironment() },
-    detached: true,
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  const ended = new Promise((resolve) => guard.on('close', resolve));
-  stopGuard = async () => {
-    guard.stdin.end();
-    await ended;
-  };
+  stopGuard = startLabGuard(DEFAULT_NAME, { ...process.env, ...getEnvironment() });
 });
 
 afterEach(async () => {

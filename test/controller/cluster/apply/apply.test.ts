@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { convergeHost } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
+import type { RunEvent } from '../../../../src/controller/cluster/progress-event.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
@@ -32,6 +34,22 @@ describe('apply', { timeout: 60_000 }, () => {
       'updated the units that restore the settings at boot',
       'configured the realserver',
     ]);
+  });
+
+  it.each([
+    ['accepts', 9, ['updated the agent']],
+    ['refuses', 0, []],
+  ])('reports the update of an agent that %s generation %i as %j', async (_answer, generation, expected) => {
+    const cluster = new SimulatedCluster();
+    const config = loadExampleTopology('dr');
+    await cluster.apply(config);
+    const { hosts, shared } = await cluster.runs({ ...config, sync: { ...config.sync, ttl: 2 } });
+    const host = hosts.find(({ target }) => target.wanted.host === 'lb2')!;
+    const events: RunEvent[] = [];
+    const emit = (event: RunEvent) => void events.push(event);
+    const run = { hosts, shared: { ...shared, generation }, absent: [], emit, stopping: () => false };
+    expect(await convergeHost(run, host, host.target.wanted, { doing: 'a', done: 'b' })).toBe(expected.length > 0);
+    expect(events.flatMap((event) => (event.type === 'step' ? (event.done ?? []) : []))).toEqual(expected);
   });
 
   it('converts any topology to any other without leftovers, and realservers never answer ARP for a VIP', async () => {
