@@ -251,6 +251,7 @@ export class Components {
       onFirstReport: (instances) => this.notifications.onConnected(instances),
       onRelay: ({ instance, to }) => void this.handOvers.prepareRelay(instance, to),
       onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
+      onLowerPriority: (event) => this.notifications.onLowerPriority(event),
       onReport: (instances) => {
         this.ipvsController.updateRoles(instances);
         this.localDelivery.updateRoles(instances);

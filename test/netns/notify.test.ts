@@ -30,14 +30,15 @@ class Director {
   #child: ChildProcess | undefined;
   #output = '';
 
-  constructor(on: VrrpLan, host: string) {
+  constructor(on: VrrpLan, host: string, commands = ['any']) {
     this.#lan = on;
     this.#host = host;
     this.#folder = join(on.dir, `agent-${host}`);
     mkdirSync(this.#folder);
     const script = join(this.#folder, 'notify');
     writeFileSync(script, `#!/bin/sh\necho "$LVS_FROM>$LVS_STATE" >>${this.#folder}/notifications\n`, { mode: 0o755 });
-    const notify = { master: null, backup: null, fault: null, stop: null, any: [script], user: 'root' };
+    const notify = { master: null, backup: null, fault: null, stop: null, any: null, user: 'root' };
+    for (const key of commands) notify[key] = [script];
     const config = configuration([instance({ notify })]);
     const stored = { generation: 1, hash: 'x', self: host, config };
     writeFileSync(join(this.#folder, 'config.json'), JSON.stringify(stored));
@@ -108,4 +109,17 @@ it('notifies of a failover in order on both directors, and only once across a su
   expect(b.notifications).toEqual(['>BACKUP', 'BACKUP>MASTER', 'MASTER>STOP']);
   await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>FAULT', 'FAULT>BACKUP', 'BACKUP>MASTER');
   expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
+});
+
+it('runs the lower_priority command only on the director that stays MASTER after a split brain', async () => {
+  const a = await new Director(lan, 'a', ['any', 'lowerPriority']).start();
+  await a.waitForNotifications('>BACKUP', 'BACKUP>MASTER');
+  const b = await new Director(lan, 'b', ['any', 'lowerPriority']).start();
+  await b.waitForNotifications('>BACKUP');
+  lan.cut('b');
+  await b.waitForNotifications('>BACKUP', 'BACKUP>MASTER');
+  expect(a.notifications).toHaveLength(2);
+  lan.heal('b');
+  await b.waitForNotifications('>BACKUP', 'BACKUP>MASTER', 'MASTER>BACKUP');
+  await waitUntil('a runs the command', () => a.notifications[2] === 'MASTER>MASTER');
 });

@@ -203,6 +203,30 @@ describe('fail-open', () => {
   });
 });
 
+describe('a sorry server that is also a realserver', () => {
+  const SHARED = `${QUORUM}    sorry: { address: 127.0.0.22 }\n`;
+
+  it('serves although its checks fail, but not while it is drained', async () => {
+    const servers = await startServing(SHARED);
+    for (const server of servers.slice(1)) server.behaviour = 'fail';
+    await eventually(() => agent.weights()).toBe('127.0.0.22:80=1');
+    await agent.request('POST', '/v1/drain', { realservers: ['web2'], owner: 'x' });
+    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
+    expect((await policy()).sorry).toBe('down');
+  });
+
+  it('is not taken for active after a restart', async () => {
+    await startServing(SHARED);
+    await agent.stop();
+    const before = agent.ipvs.changes.length;
+    await agent.start();
+    await eventually(async () => (await policy()).quorum.state).toBe('up');
+    expect([agent.ipvs.changes.slice(before), countLogLines('regained quorum'), countLogLines('sorry server')]).toEqual(
+      [[], 0, 0],
+    );
+  });
+});
+
 describe('a rename', () => {
   const renameAll = (text: string) =>
     text.replaceAll(/web[12]/g, (name) => (name === 'web1' ? 'web2' : 'web1')).replace('  http:\n', '  shop:\n');

@@ -33,6 +33,8 @@ export function inferServiceHealth(
   );
   const isSorryActive =
     service.sorry !== null &&
+    // The table does not show whether a host with both roles serves as a realserver or as the sorry server.
+    (notifiedQuorum === 'down' || !sharesEntryWithSorry(service)) &&
     buildFullTable(service, true).some((candidate) => (getKernelWeight(candidate, 0, weights) ?? 0) > 0);
   const quorum = isSorryActive ? 'down' : notifiedQuorum;
   return {
@@ -41,6 +43,15 @@ export function inferServiceHealth(
     isSorryActive,
     servingSince: new Map(servingSince),
   };
+}
+
+function sharesEntryWithSorry(service: ServiceConfig): boolean {
+  const listKeys = (isSorryActive: boolean): string[] =>
+    (buildFullTable(service, isSorryActive)[0]?.destinations ?? [])
+      .filter(({ weight }) => weight > 0)
+      .map(destinationKey);
+  const [sorry = ''] = listKeys(true);
+  return listKeys(false).includes(sorry);
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
+import { listRealserversOfSorryHost } from '../ipvs/table/sorry-server.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
@@ -77,10 +78,17 @@ export class RealserverStateCache {
     return this.#probes.get(`${service}\n${realserver}`) ?? [];
   }
 
-  getSorryHealth({ name, sorry }: ServiceConfig): HealthStatus {
-    return sorry === null
-      ? 'unknown'
-      : this.#options.prober.getCombinedHealth(this.getProbeKeys(name, SORRY_SERVER_NAME)).verdict;
+  /** A sorry server on a drained realserver counts as down, because that host must get no new connections. */
+  getSorryHealth(service: ServiceConfig): HealthStatus {
+    if (service.sorry === null) return 'unknown';
+    if (listRealserversOfSorryHost(service).some(({ name }) => this.#findOverride(service, name)?.weight === 0))
+      return 'down';
+    return this.#options.prober.getCombinedHealth(this.getProbeKeys(service.name, SORRY_SERVER_NAME)).verdict;
+  }
+
+  #findOverride(service: ServiceConfig, realserver: string): Override | undefined {
+    const overrides = this.#overrideIndex.byRealserver.get(realserver) ?? [];
+    return findOverride(overrides, realserver, service.name, this.#wallMs);
   }
 
   /** Returns the current states of the service's realservers. Call {@link refreshOverrides} first. */
@@ -111,7 +119,7 @@ export class RealserverStateCache {
     const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
     const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
     const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
-    const override = findOverride(this.#overrideIndex.byRealserver.get(name) ?? [], name, service.name, this.#wallMs);
+    const override = this.#findOverride(service, name);
     const isPresumed = verdict === 'down' && error === null;
     return {
       name: label,

@@ -11,6 +11,7 @@ const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
   'recording',
   'relay',
   'hand-over',
+  'lower-priority',
 ];
 const RECONNECT_DELAY_MS = 500;
 /** The VRRP process counts as dead after this long without a message. It normally sends a report every second. */
@@ -41,6 +42,7 @@ export interface VrrpClientOptions {
   readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
   readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
   readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
+  readonly onLowerPriority: (event: Extract<FromVrrp, { type: 'lower-priority' }>) => void;
   /** Called for every report from the VRRP process, including the first. */
   readonly onReport: (instances: readonly InstanceReport[]) => void;
   readonly onAlive: (alive: boolean) => void;
@@ -199,6 +201,7 @@ export class VrrpClient {
     if (message.type === 'transition') this.#options.onTransition(message);
     if (message.type === 'relay') this.#options.onRelay(message);
     if (message.type === 'hand-over') this.#options.onHandOver(message);
+    if (message.type === 'lower-priority') this.#options.onLowerPriority(message);
     this.#reportLiveness();
   }
 

@@ -7,7 +7,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
-import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { Alerter } from './alerts/alerter.ts';
 import { FailureStore } from './alerts/failure-store.ts';
 import {
@@ -18,7 +18,7 @@ import {
 } from './alerts/health-changes.ts';
 import { OpenIncidents } from './alerts/open-incidents.ts';
 import { Spool } from './alerts/spool.ts';
-import { listVrrpSubjects } from './instances-and-sync-groups.ts';
+import { listVrrpSubjects, type VrrpSubject } from './instances-and-sync-groups.ts';
 import { LastNotifiedStore } from './last-notified-store.ts';
 import { detectReboot } from './reboot-marker.ts';
 import { Notifier } from './scripts/notifier.ts';
@@ -56,6 +56,8 @@ export class NotificationDispatcher {
    */
   #health: HealthSnapshot | null = null;
   #isScheduled = false;
+  /** The instances and sync groups that have a `lower_priority` command. */
+  #reclaiming: readonly VrrpSubject[] = [];
 
   constructor(options: NotificationDispatcherOptions) {
     const { clock, random, journal, runProgram, stateFolder } = options;
@@ -85,6 +87,7 @@ export class NotificationDispatcher {
     const { config, self } = stored;
     const origin = { cluster: config.cluster, director: self };
     const subjects = listVrrpSubjects(config, self);
+    this.#reclaiming = subjects.filter(({ notify }) => notify.lowerPriority !== undefined);
     this.#notifier.configure(origin, subjects);
     this.services.configure(origin, config);
     this.#alerter.configure(origin, config.alerts, subjects);
@@ -99,6 +102,14 @@ export class NotificationDispatcher {
     const message = `${instance}: ${from} → ${to} (${cause})`;
     this.#options.journal.record(level, 'vrrp.transition', message, { instance, from, to }, at);
     this.#transitions.onTransition(transition);
+  }
+
+  onLowerPriority({ instance, cause, priority }: Extract<FromVrrp, { type: 'lower-priority' }>): void {
+    const event = { to: 'MASTER', at: this.#options.clock.wall(), seen: 'transition' } as const;
+    for (const subject of this.#reclaiming.filter(({ members }) => members.includes(instance))) {
+      const details = subject.type === 'GROUP' ? { cause: `${instance}: ${cause}`, priority: 0 } : { cause, priority };
+      this.#notifier.onLowerPriority({ subject, ...event, ...details });
+    }
   }
 
   /**

@@ -90,6 +90,8 @@ const sorrySchema = z.discriminatedUnion('kind', [
     port: z.nullable(portSchema),
     mode: modeSchema,
     quiesce: z.boolean(),
+    /** Set if the sorry server is in the IPVS table with weight 0 while it is not active. */
+    keep: z.optional(z.literal(true)),
     checks: z.array(checkSchema),
   }),
 ]);

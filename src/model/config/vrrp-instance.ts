@@ -108,9 +108,16 @@ const notifySchema = z.object({
   fault: z.nullable(argvSchema),
   stop: z.nullable(argvSchema),
   any: z.nullable(argvSchema),
+  lowerPriority: z.optional(argvSchema),
+  /** The name that `any` gets as an argument, if it is not that of the instance or sync group. */
+  name: z.optional(nameSchema),
   ...notifyOptionsSchema.shape,
 });
 export type NotifyConfig = Infer<typeof notifySchema>;
+
+export function listNotifyCommands({ master, backup, fault, stop, any, lowerPriority }: NotifyConfig): Argv[] {
+  return [master, backup, fault, stop, any, lowerPriority].filter((run) => run != null);
+}
 
 const trackedProcessSchema = z.object({
   /** The name of the process or, with `fullCommand`, the first word of its command line. */
@@ -144,6 +151,8 @@ export const instanceSchema = z.object({
   routes: z.optional(z.array(routeSchema)),
   /** Set if the instance keeps running while the link of its own interface is down. */
   dontTrackPrimary: z.optional(z.literal(true)),
+  /** Absent if a MASTER answers an advertisement with a lower priority. */
+  answerLowerPriority: z.optional(z.literal(false)),
   /** The directors that run this instance as VRRP routers, highest priority first. */
   speakers: z.array(routerSchema),
   /** VRRP routers that lvsctl does not manage, such as keepalived during a migration. */

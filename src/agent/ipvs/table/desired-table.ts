@@ -11,7 +11,13 @@ import type { DestinationConfig, ServiceConfig } from '../../../model/config/vir
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
 import { computeRampedWeight } from './slow-start.ts';
-import { buildSorryDestinations, quiescesRealservers } from './sorry-server.ts';
+import {
+  addSorryServer,
+  buildSorryDestinations,
+  type DestinationLists,
+  keepsSorryServer,
+  quiescesRealservers,
+} from './sorry-server.ts';
 import { findOverride, type Override } from './weight-override.ts';
 
 export interface DesiredService {
@@ -115,10 +121,29 @@ const DEFAULT_POLICY: ServicePolicy = {
 
 function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number, inputs: TableInputs): DesiredService {
   const policy = inputs.policy?.(service.name) ?? DEFAULT_POLICY;
-  // The sorry server comes first, so that it is added before the realservers are removed.
-  const destinations: IpvsDestination[] = policy.isSorryActive
-    ? buildSorryDestinations(service, port, toIpvsTunnel(service))
-    : [];
+  const { destinations, removed } = addSorryServer(
+    buildRealserverEntries(service, id, port, inputs, policy),
+    buildSorryDestinations(service, port, toIpvsTunnel(service)),
+    policy.isSorryActive ? 'active' : keepsSorryServer(service) ? 'kept' : 'absent',
+  );
+  return {
+    name: service.name,
+    service: toIpvsService(service, id),
+    destinations,
+    removed,
+    ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
+    drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
+  };
+}
+
+function buildRealserverEntries(
+  service: ServiceConfig,
+  id: ServiceId,
+  port: number,
+  inputs: TableInputs,
+  policy: ServicePolicy,
+): DestinationLists {
+  const destinations: IpvsDestination[] = [];
   const removed: IpvsDestination[] = [];
   const isSticky = hasStickyClients(service, id);
   for (const destination of service.realservers) {
@@ -128,14 +153,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     const list = weight === 'removed' ? removed : destinations;
     list.push(toIpvsDestination(service, destination, port, weight === 'removed' ? 0 : weight));
   }
-  return {
-    name: service.name,
-    service: toIpvsService(service, id),
-    destinations,
-    removed,
-    ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
-    drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
-  };
+  return { destinations, removed };
 }
 
 /** Without `listen`, the marked packets can have any protocol. */

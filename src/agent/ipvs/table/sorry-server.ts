@@ -2,7 +2,7 @@
 
 import { type Address, type Family, parseAddress } from '../../../model/address.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
-import type { Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
 
 /**
@@ -33,6 +33,34 @@ export function buildSorryDestinations(
   ];
 }
 
+export interface DestinationLists {
+  readonly destinations: readonly IpvsDestination[];
+  readonly removed: readonly IpvsDestination[];
+}
+
+/**
+ * Adds the sorry server to the entries of the realservers. A realserver that is also the sorry server has one entry,
+ * which belongs to the sorry server while that is active.
+ */
+export function addSorryServer(
+  realservers: DestinationLists,
+  [sorry]: readonly IpvsDestination[],
+  state: 'active' | 'kept' | 'absent',
+): DestinationLists {
+  if (sorry === undefined || state === 'absent') return realservers;
+  const { destinations, removed } = realservers;
+  const isOther = ({ address, port }: IpvsDestination): boolean => address !== sorry.address || port !== sorry.port;
+  // The sorry server comes first, so that it is added before the realservers are removed.
+  if (state === 'active')
+    return { destinations: [sorry, ...destinations.filter(isOther)], removed: removed.filter(isOther) };
+  if (!destinations.every(isOther) || !removed.every(isOther)) return realservers;
+  return { destinations: [...destinations, { ...sorry, weight: 0 }], removed };
+}
+
+export function keepsSorryServer({ sorry }: ServiceConfig): boolean {
+  return sorry?.kind === 'host' && sorry.keep === true;
+}
+
 interface SorryHost {
   readonly address: Address;
   readonly mode: Mode;
@@ -51,4 +79,10 @@ const LOOPBACK: Readonly<Record<Family, string>> = { 4: '127.0.0.1', 6: '::1' };
 /** Whether the realservers stay in the table with weight 0 while the sorry server is active. */
 export function quiescesRealservers({ sorry }: ServiceConfig): boolean {
   return sorry?.kind === 'host' && sorry.quiesce;
+}
+
+/** Returns the realservers on the host of the sorry server. */
+export function listRealserversOfSorryHost({ sorry, realservers }: ServiceConfig): DestinationConfig[] {
+  if (sorry?.kind !== 'host') return [];
+  return realservers.filter(({ address, unused }) => address === sorry.address && !unused);
 }

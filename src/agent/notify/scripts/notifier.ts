@@ -9,7 +9,9 @@ import type { Journal } from '../../runtime/journal.ts';
 import type { ProgramResult, RunProgram } from '../../runtime/script-runner.ts';
 import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import type { LastNotified, LastNotifiedStore } from '../last-notified-store.ts';
+import type { StateChange } from '../state-changes.ts';
 import {
+  buildLowerPriorityCommands,
   buildNotifyCommands,
   isServiceSubject,
   type NotificationOrigin,
@@ -39,6 +41,8 @@ interface SubjectQueue {
   readonly key: string;
   waiting: readonly AnyStateChange[];
   running: AnyStateChange | null;
+  /** The newest event for the `lower_priority` command. It runs after the waiting changes. */
+  lowerPriority: StateChange | null;
   aborter: AbortController;
   work: Promise<void> | null;
 }
@@ -75,7 +79,17 @@ export class Notifier {
     if (change.seen === 'found' && last !== undefined && hasCommands(change.subject)) this.#logMissed(change, last);
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
     queue.waiting = waiting;
+    // A director that is no longer MASTER must not reclaim anything.
+    queue.lowerPriority = null;
     if (skipped.length > 0) this.#logSkipped(change.subject, skipped, 'the state changes faster than the commands run');
+    this.#start(queue);
+  }
+
+  /** Runs the `lower_priority` command. Events that arrive while it runs cause one more run. */
+  onLowerPriority(event: StateChange): void {
+    const queue = this.#getQueue(toSubjectKey(event.subject));
+    if (this.#isStopping || (queue.waiting.at(-1)?.to ?? this.#getLastState(queue)) !== 'MASTER') return;
+    queue.lowerPriority = event;
     this.#start(queue);
   }
 
@@ -130,7 +144,7 @@ export class Notifier {
   #getQueue(key: string): SubjectQueue {
     const known = this.#queues.get(key);
     if (known !== undefined) return known;
-    const queue = { key, waiting: [], running: null, aborter: new AbortController(), work: null };
+    const queue = { key, waiting: [], running: null, lowerPriority: null, aborter: new AbortController(), work: null };
     this.#queues.set(key, queue);
     return queue;
   }
@@ -146,7 +160,7 @@ export class Notifier {
   }
 
   #start(queue: SubjectQueue): void {
-    if (queue.work !== null || queue.waiting.length === 0) return;
+    if (queue.work !== null || (queue.waiting.length === 0 && queue.lowerPriority === null)) return;
     queue.work = this.#processQueue(queue).then(() => {
       queue.work = null;
       this.#start(queue);
@@ -160,6 +174,14 @@ export class Notifier {
       await this.#notify(queue, change);
       queue.running = null;
     }
+    const event = queue.lowerPriority;
+    queue.lowerPriority = null;
+    if (event === null || this.#isStopping) return;
+    queue.running = event;
+    queue.aborter = new AbortController();
+    for (const command of buildLowerPriorityCommands(event, this.#origin))
+      await this.#run(event, command, queue.aborter.signal);
+    queue.running = null;
   }
 
   async #notify(queue: SubjectQueue, change: AnyStateChange): Promise<void> {

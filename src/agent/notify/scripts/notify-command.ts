@@ -7,17 +7,19 @@ import type { NotifyOptions } from '../../../model/config/notify-options.ts';
 import { DEFAULT_NOTIFY_TIMEOUT_MS } from '../../../model/config/notify-timeout.ts';
 import { pickRunAs } from '../../../model/config/run-as.ts';
 import { appendArguments } from '../../../model/config/shell-command.ts';
-import type { Argv, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
+import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
 import type { NotifiedState, VrrpSubject } from '../instances-and-sync-groups.ts';
+import type { StateChange } from '../state-changes.ts';
 import type { ServiceSubject } from './quorums-and-realservers.ts';
 import type { AnyStateChange } from './state-change-queue.ts';
 
 /** The longest delay of a Node.js timer, almost 25 days. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-export type CommandName = Exclude<keyof NotifyConfig, keyof NotifyOptions> | keyof ServiceSubject['commands'];
+type StateCommandName = 'master' | 'backup' | 'fault' | 'stop';
+export type CommandName = StateCommandName | 'any' | 'lower_priority' | keyof ServiceSubject['commands'];
 
 export interface NotifyCommand {
   readonly name: CommandName;
@@ -29,9 +31,7 @@ export interface NotificationOrigin {
   readonly director: string;
 }
 
-const COMMAND_BY_STATE: Readonly<
-  Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, Exclude<keyof NotifyConfig, keyof NotifyOptions>>
-> = {
+const COMMAND_BY_STATE: Readonly<Record<Exclude<NotifiedState, 'UP' | 'DOWN'>, StateCommandName>> = {
   MASTER: 'master',
   BACKUP: 'backup',
   FAULT: 'fault',
@@ -51,7 +51,20 @@ export function buildNotifyCommands(
   const [named, options] = isServiceSubject(subject)
     ? [getServiceCommands(subject, change.to, from), subject.options]
     : [getVrrpCommands(subject, change), subject.notify];
-  const environment = buildEnvironment(change, from, origin);
+  return toPrograms(named, options, buildEnvironment(change, from, origin));
+}
+
+export function buildLowerPriorityCommands(event: StateChange, origin: NotificationOrigin): NotifyCommand[] {
+  const { notify } = event.subject;
+  const named = notify.lowerPriority ? [{ name: 'lower_priority', run: notify.lowerPriority } as const] : [];
+  return toPrograms(named, notify, buildEnvironment(event, 'MASTER', origin));
+}
+
+function toPrograms(
+  named: readonly NamedCommand[],
+  options: NotifyOptions,
+  environment: Readonly<Record<string, string>>,
+): NotifyCommand[] {
   return named.map(({ name, run }) => ({
     name,
     program: { run, ...pickRunAs(options), ...getTimeLimits(options), environment, keepsOutput: true },
@@ -79,7 +92,8 @@ function getVrrpCommands(
   if (to === 'UP' || to === 'DOWN') return [];
   const name = COMMAND_BY_STATE[to];
   const stateCommand = notify[name];
-  const any = notify.any === null ? null : appendArguments(notify.any, [type, subject, to, String(priority)]);
+  const any =
+    notify.any === null ? null : appendArguments(notify.any, [type, notify.name ?? subject, to, String(priority)]);
   return [
     ...(stateCommand === null ? [] : [{ name, run: stateCommand }]),
     ...(any === null ? [] : [{ name: 'any' as const, run: any }]),

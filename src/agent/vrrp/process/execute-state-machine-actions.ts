@@ -13,11 +13,14 @@ import type { VrrpSockets } from './raw-sockets.ts';
 import type { VirtualAddresses } from './virtual-addresses.ts';
 
 /** Messages that the VRRP process sends to the supervisor when an event occurs. */
-export type SupervisorNotification = Extract<FromVrrp, { type: 'transition' | 'hand-over' | 'relay' }>;
+export type SupervisorNotification = Extract<
+  FromVrrp,
+  { type: 'transition' | 'hand-over' | 'relay' | 'lower-priority' }
+>;
 
 /** Whether the action only sends a message to the supervisor. */
 export function isNotification({ type }: Effect): boolean {
-  return type === 'transition' || type === 'hand-over' || type === 'prepare-relay';
+  return type === 'transition' || type === 'hand-over' || type === 'prepare-relay' || type === 'lower-priority';
 }
 
 export interface EffectExecutorOptions {
@@ -72,6 +75,9 @@ export class EffectExecutor {
         break;
       case 'hand-over':
         this.#handOver(effect);
+        break;
+      case 'lower-priority':
+        this.#options.notifySupervisor({ ...effect, priority: after.instances[effect.instance]?.priority ?? 0 });
         break;
       case 'announce':
         virtual.announce(effect.addresses, effect.rounds, effect.intervalMs);

@@ -53,6 +53,10 @@ export interface InstanceSetup {
   readonly routes?: readonly RouteConfig[];
   /** Set if the instance keeps running while the link of `interface` is down. */
   readonly dontTrackPrimary?: true;
+  /** Absent if a MASTER answers an advertisement with a lower priority. */
+  readonly answerLowerPriority?: false;
+  /** Set if a `notify.lower_priority` command depends on this instance. */
+  readonly reportsLowerPriority?: true;
   readonly transport: 'unicast' | 'multicast';
   readonly group: Address;
   /** Set if the MASTER may not answer ARP for the first VIP, because a peer or that VIP is on another subnet. */

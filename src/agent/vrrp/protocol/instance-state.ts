@@ -215,6 +215,8 @@ export type Effect =
    * event.
    */
   | { readonly type: 'prepare-relay'; readonly instance: string; readonly to: Address }
+  /** Reports that this MASTER has heard another MASTER and keeps its role. */
+  | { readonly type: 'lower-priority'; readonly instance: string; readonly cause: string }
   /**
    * A hand-over has started (`begun`), or has ended with the instance still MASTER (`kept`). Other outcomes appear as
    * transitions.

@@ -15,7 +15,7 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   const { priority, advertIntervalMs } = event.advertisement;
   if (updated.handingOver !== null && priority === 0) return onMutualHandOver(updated, event.source, nowMs);
   // Another MASTER is resigning: advertise immediately.
-  if (priority === 0) return chain(advertiseNow(updated, nowMs), (next) => reclaim(next, nowMs));
+  if (priority === 0) return chain(advertiseNow(updated, nowMs), (next) => keepRole(next, event, nowMs));
   // The higher priority wins. On a tie, the higher address wins.
   const higher =
     priority > updated.priority || (priority === updated.priority && isHigherAddress(event.source, setup.source));
@@ -25,8 +25,18 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
     const cause = `${event.source} advertises priority ${priority}, local priority is ${updated.priority}`;
     return stepDownFor({ ...updated, masterAdvertMs, master: event.source }, event.source, cause, nowMs);
   }
-  // The sender has a lower priority, so RFC 9568 requires an immediate advertisement.
-  return chain(advertiseNow(updated, nowMs), (next) => reclaim(next, nowMs));
+  // The sender has a lower priority, so RFC 9568 requires an immediate advertisement. RFC 5798 sends none.
+  const answered = setup.answerLowerPriority === false ? noEffects(updated) : advertiseNow(updated, nowMs);
+  return chain(answered, (next) => keepRole(next, event, nowMs));
+}
+
+/** Extension: takes back what the other MASTER may have claimed, in the ARP caches and through a notify command. */
+function keepRole(instance: Instance, { advertisement, source }: EventOf<'advertisement'>, nowMs: number): Step {
+  const step = reclaim(instance, nowMs);
+  const { name, reportsLowerPriority } = instance.setup;
+  if (!reportsLowerPriority) return step;
+  const cause = `${source} advertises priority ${advertisement.priority}, local priority is ${instance.priority}`;
+  return { ...step, effects: [...step.effects, { type: 'lower-priority', instance: name, cause }] };
 }
 
 /**

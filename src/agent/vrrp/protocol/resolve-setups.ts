@@ -75,6 +75,8 @@ function resolveInstanceSetup(
     addresses: moveToVirtualMac(addresses, speaker.interface, virtualMac).map((vip) => limitPrefix(vip, own, config)),
     ...(instance.routes && { routes: instance.routes }),
     ...(instance.dontTrackPrimary && { dontTrackPrimary: true }),
+    ...(instance.answerLowerPriority === false && { answerLowerPriority: false }),
+    ...(hasLowerPriorityCommand(instance, config) && { reportsLowerPriority: true }),
     transport,
     group: instance.multicastGroup,
     ...(isRouted(instance, speaker.interface, peers, addresses, own) && { isRouted: true }),
@@ -223,4 +225,9 @@ function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realser
     networks.some((host) => host.prefixLength <= prefixLength) ||
     realservers.some(({ rips }) => rips.some((rip) => isInNetwork(rip, address, prefixLength) && !isInOwnNetwork(rip)));
   return replacesRoute ? { ...vip, prefixLength: 32 } : vip;
+}
+
+function hasLowerPriorityCommand(instance: InstanceConfig, { syncGroups }: Pick<Config, 'syncGroups'>): boolean {
+  const groups = syncGroups.filter(({ members }) => members.includes(instance.name));
+  return [instance, ...groups].some(({ notify }) => notify.lowerPriority !== undefined);
 }

@@ -119,6 +119,8 @@ export type FromVrrp =
    * instance is about to take over the MASTER role from that director.
    */
   | { readonly type: 'relay'; readonly instance: string; readonly to: string }
+  /** A MASTER has heard another MASTER and keeps its role. */
+  | { readonly type: 'lower-priority'; readonly instance: string; readonly cause: string; readonly priority: number }
   /**
    * Reports that a hand-over has started (`begun`), or that the instance stays MASTER because no peer took over
    * (`kept`).

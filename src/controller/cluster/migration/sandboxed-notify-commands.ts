@@ -7,7 +7,7 @@ import { listExecutedFiles } from '../../../model/config/command-executable-path
 import type { Config } from '../../../model/config/config.ts';
 import type { RunAs } from '../../../model/config/run-as.ts';
 import { formatCommand } from '../../../model/config/shell-command.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import { type Argv, listNotifyCommands } from '../../../model/config/vrrp-instance.ts';
 import type { ScriptLine } from '../../host/facts/keepalived.ts';
 
 export interface NotifyCommand {
@@ -34,9 +34,7 @@ export function listSandboxedNotifyCommands(config: Config, director: string): N
           },
     );
   return [
-    ...[...instances, ...groups].flatMap(({ name, notify }) =>
-      describe(name, notify, [notify.master, notify.backup, notify.fault, notify.stop, notify.any]),
-    ),
+    ...[...instances, ...groups].flatMap(({ name, notify }) => describe(name, notify, listNotifyCommands(notify))),
     ...config.services.flatMap(({ name, quorum, notify, realservers }) => [
       ...describe(name, notify, [quorum.up, quorum.down]),
       ...realservers.flatMap(({ notify: own = notify }) => describe(name, own, [own.up, own.down])),

@@ -4,7 +4,7 @@ import { type ExecutedFile, listExecutedFiles } from '../../../model/config/comm
 import type { Config } from '../../../model/config/config.ts';
 import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import { type Argv, listNotifyCommands } from '../../../model/config/vrrp-instance.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
 
 /** A tracked script, a script check, or the commands of one `notify` section. */
@@ -26,10 +26,9 @@ export function listDirectorCommands(config: Config, director: string): Director
     ...listTrackedObjects(config, director).scripts.flatMap((script) =>
       describeCommands(`script ${script.name}`, script, [script.run]),
     ),
-    ...[...instances, ...groups].flatMap(({ name, notify }) => {
-      const { master, backup, fault, stop, any } = notify;
-      return describeCommands(`a notify command of ${name}`, notify, [master, backup, fault, stop, any]);
-    }),
+    ...[...instances, ...groups].flatMap(({ name, notify }) =>
+      describeCommands(`a notify command of ${name}`, notify, listNotifyCommands(notify)),
+    ),
     ...config.services.flatMap(listServiceCommands),
   ]);
 }

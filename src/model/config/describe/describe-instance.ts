@@ -15,7 +15,7 @@ export function describeInstance(instance: InstanceConfig, directors: readonly D
     routes: routes?.map((route) => ({ ...route, destination: formatRouteDestination(route), prefixLength: null })),
     priority: toNamedSettings(speakers.map(({ director, priority }) => [director, priority])),
     interface: others.length === 0 ? first : null,
-    source: findChosenSource(instance, directors),
+    source: describeChosenSources(instance, directors),
     peers: foreignPeers,
     ...rest,
     multicastGroup: instance.transport === 'multicast' ? multicastGroup : null,
@@ -36,18 +36,19 @@ function describeOwnInterfaces({ speakers }: InstanceConfig, directors: readonly
     : toNamedSettings(own.map((speaker) => [speaker.director, { interface: speaker.interface }]));
 }
 
-/** Returns the source address that a director would not use by default, if the instance has one. */
-function findChosenSource(
+/** Returns the source addresses that the directors would not use by default. */
+function describeChosenSources(
   { speakers, family, transport }: InstanceConfig,
   directors: readonly DirectorConfig[],
-): Address | null {
+): Address | Address[] | null {
   const usesLinkLocal = family === 6 && transport === 'multicast';
-  const chosen = speakers.find((speaker) => {
+  const chosen = speakers.filter((speaker) => {
     const dips = directors.find(({ name }) => name === speaker.director)?.dips ?? [];
     const first = dips.find((dip) => dip.interface === speaker.interface && getFamily(dip.address) === family);
     return speaker.source !== (usesLinkLocal ? null : first?.address);
   });
-  return chosen?.source ?? null;
+  const sources = chosen.flatMap(({ source }) => source ?? []);
+  return sources.length > 1 ? sources : (sources[0] ?? null);
 }
 
 export function describeVip({ address, prefixLength, scope, ...rest }: VipConfig): string | object {

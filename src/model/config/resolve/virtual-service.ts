@@ -226,6 +226,7 @@ function resolveSorry(raw: RawService, rawTopology: RawTopology): SorryConfig | 
     port: sorry.port ?? null,
     mode: sorry.mode ?? raw.mode,
     quiesce: sorry.quiesce,
+    ...(sorry.keep && { keep: true }),
     checks: sorry.checks.map((check) => resolveCheck(check, rawTopology.check_defaults)),
   };
 }

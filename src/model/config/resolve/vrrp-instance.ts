@@ -40,6 +40,7 @@ function resolveInstance(name: string, raw: RawInstance, context: ResolveContext
     extraVips: raw.extra_vips,
     ...(raw.routes.length > 0 && { routes: raw.routes }),
     ...(raw.dont_track_primary && { dontTrackPrimary: true }),
+    ...(!raw.answer_lower_priority && { answerLowerPriority: false }),
     speakers: resolveRouters(name, raw, context),
     foreignPeers: raw.peers,
     transport: raw.transport,
@@ -97,6 +98,8 @@ export function resolveNotify(raw: RawInstance['notify']): NotifyConfig {
     fault: raw.fault ?? null,
     stop: raw.stop ?? null,
     any: raw.any ?? null,
+    ...(raw.lower_priority !== undefined && { lowerPriority: raw.lower_priority }),
+    ...(raw.name !== undefined && { name: raw.name }),
     ...resolveNotifyOptions(raw),
   };
 }
@@ -141,7 +144,7 @@ function resolveRouters(name: string, raw: RawInstance, context: ResolveContext)
     const router = dips === undefined ? undefined : resolveInterfaceAndSource(dips, name, director, raw, context);
     return router === undefined ? [] : [{ director, priority, ...router }];
   });
-  checkSource(name, raw, routers, context);
+  checkSources(name, raw, routers, context);
   return routers.sort((a, b) => b.priority - a.priority);
 }
 
@@ -169,7 +172,11 @@ function resolveInterfaceAndSource(
     return undefined;
   }
   const [interfaceName, addresses] = dip;
-  const configuredSource = dips.flatMap(([, list]) => list).find((address) => address === raw.source);
+  const [configuredSource, second] = dips.flatMap(([, list]) => list).filter((found) => raw.source?.includes(found));
+  if (second !== undefined && second !== configuredSource)
+    report(['vrrp', name, 'source'], `${configuredSource} and ${second} both belong to director '${director}'`, {
+      expected: 'at most one address of each director',
+    });
   return { interface: interfaceName, source: configuredSource ?? selectSource(addresses, raw) };
 }
 
@@ -184,18 +191,22 @@ function selectSource(addresses: readonly Address[], raw: RawInstance): Address 
   return addresses.find((address) => getFamily(address) === family) ?? addresses[0] ?? null;
 }
 
-function checkSource(
+function checkSources(
   name: string,
   raw: RawInstance,
   routers: readonly VrrpRouterConfig[],
-  { report }: ResolveContext,
+  { rawTopology, report }: ResolveContext,
 ): void {
-  if (raw.source === undefined || routers.some(({ source }) => source === raw.source)) return;
-  report(['vrrp', name, 'source'], `${raw.source} is not a \`dip\` of any director of this instance`, {
-    expected: ["one of the directors' own addresses", routers.flatMap(({ source }) => source ?? []).join(', ')]
-      .filter((words) => words !== '')
-      .join(', such as '),
-  });
+  if (raw.source === undefined) return;
+  const own = rawTopology.directors
+    .filter(([director]) => routers.some((router) => router.director === director))
+    .flatMap(([, { dip }]) => dip.flatMap(([, addresses]) => addresses));
+  for (const address of raw.source.filter((found) => !own.includes(found)))
+    report(['vrrp', name, 'source'], `${address} is not a \`dip\` of any director of this instance`, {
+      expected: ["one of the directors' own addresses", routers.flatMap(({ source }) => source ?? []).join(', ')]
+        .filter((words) => words !== '')
+        .join(', such as '),
+    });
 }
 
 /** Gives the instance its own trackers, followed by those of its sync group. */

@@ -1,7 +1,7 @@
 /** Schema of `notify` and `alert` for VRRP instances and sync groups. */
 
 import { defaulted, optional, record, reportMismatch } from '../parser/combinators.ts';
-import { duration, flag } from '../parser/scalars.ts';
+import { duration, flag, text } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { buildKeywordSchema, readKeyword } from '../parser/spellings.ts';
 import { runAsFields } from './run-as.ts';
@@ -39,6 +39,16 @@ const notify = record('commands to run on state transitions', {
   any: command(
     'on every VRRP state transition. It runs after the command for the specific state (such as `master`). As in keepalived, the agent appends four arguments: the type (INSTANCE or GROUP), the name, the new state (MASTER, BACKUP, FAULT or STOP), and the priority (0 for a group)',
     'any',
+  ),
+  lower_priority: command(
+    'on a MASTER that hears another MASTER and keeps its role, as at the end of a split brain. Use it to reclaim something outside the cluster, such as a floating IP address. The command can run several times for one split brain, and also after preemption',
+    'reclaim',
+  ),
+  name: optional(
+    text('a name of at most 255 characters', /^[^\0]{1,255}$/),
+    'the name of the instance or sync group',
+    'The name that the `any` command gets as its second argument.',
+    'VI_1',
   ),
   ...runAsFields,
   timeout,

@@ -23,6 +23,7 @@ export const PER_DIRECTOR_KEYS: Readonly<Record<PerDirectorSection, readonly str
     'routes',
     'dont_track_primary',
     'garp',
+    'answer_lower_priority',
     'preempt',
     'preempt_delay',
     'track',

@@ -94,6 +94,7 @@ interface RawSorry {
   readonly port: number | undefined;
   readonly mode: 'dr' | 'nat' | 'tun' | undefined;
   readonly quiesce: boolean;
+  readonly keep: boolean;
   readonly checks: readonly RawCheck[];
 }
 
@@ -118,10 +119,14 @@ export const mode: typeof knownMode = {
       : knownMode.parse(raw, findings),
 };
 
-export const sorry = alternatives<'local' | RawSorry>('local, or { address, port, mode, quiesce, checks }', {
+export const sorry = alternatives<'local' | RawSorry>('local, or { address, port, mode, quiesce, keep, checks }', {
   scalar: oneOf('local'),
-  map: record('{ address, port, mode, quiesce, checks }', {
-    address: required(address, 'The address of the sorry server.', '192.0.2.200'),
+  map: record('{ address, port, mode, quiesce, keep, checks }', {
+    address: required(
+      address,
+      'The address of the sorry server. If it is also a realserver of the service, draining that realserver also takes the sorry server out of use.',
+      '192.0.2.200',
+    ),
     port: optional(port, "the port in the service's `listen` address", 'The port of the sorry server.', '8080'),
     mode: optional(mode, 'the `mode` of the service', 'The forwarding method for the sorry server.', 'nat'),
     quiesce: defaulted(
@@ -129,6 +134,13 @@ export const sorry = alternatives<'local' | RawSorry>('local, or { address, port
       'false',
       'Whether the realservers stay in the IPVS table with weight 0 while the sorry server is active. If this key is false, each realserver is removed from the table after its connections have ended.',
       'By default the realservers are removed, so that the IPVS table shows only the servers that receive traffic.',
+      'true',
+    ),
+    keep: defaulted(
+      flag,
+      'false',
+      'Whether the sorry server is in the IPVS table, with weight 0, while it is not active.',
+      'By default the sorry server is removed after its connections have ended, so that the IPVS table shows only the servers that receive traffic.',
       'true',
     ),
     checks: defaulted(

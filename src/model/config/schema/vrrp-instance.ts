@@ -6,6 +6,7 @@ import {
   list,
   mapped,
   named,
+  oneOrMore,
   optional,
   record,
   required,
@@ -130,9 +131,9 @@ export const instance = record('a VRRP instance', {
     '100ms',
   ),
   source: optional(
-    address,
+    oneOrMore(address),
     "the director's first `dip` address that is on the instance's interface and in the address family of `vips`; for IPv6 multicast, the link-local address of the interface",
-    'The source address of VRRP advertisements. The address must be in the `dip` of one director. The other directors keep their default source address.',
+    'The source address of VRRP advertisements, or a list with one address for each director. Each address must be in the `dip` of a director. The other directors keep their default source address.',
     '198.51.100.11',
   ),
   garp: defaulted(
@@ -141,6 +142,13 @@ export const instance = record('a VRRP instance', {
     'Settings for the gratuitous ARP that a new MASTER sends to update the ARP caches of its neighbours.',
     'By default a new MASTER sends 5 gratuitous ARP packets immediately, 5 more after 5s, and then one every 60s. The repeats ensure that every switch is reached and that outdated ARP caches are corrected.',
     '{ count: 3, refresh: 120s }',
+  ),
+  answer_lower_priority: defaulted(
+    flag,
+    'true',
+    'Whether a MASTER sends an advertisement immediately when it hears another MASTER with a lower priority. If this key is false, the other MASTER steps down only at the next regular advertisement.',
+    'By default the MASTER answers, as RFC 9568 requires, so that a split brain ends sooner.',
+    'false',
   ),
   hmac: optional(
     hmac,

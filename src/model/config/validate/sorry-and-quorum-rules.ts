@@ -8,18 +8,10 @@ import type { Rule, RuleContext } from './rule.ts';
 
 function checkSorryServers(context: RuleContext): void {
   for (const service of context.config.services) {
-    const { name, sorry, listen, realservers, mark } = service;
+    const { name, sorry, listen, mark } = service;
     if (sorry?.kind !== 'host') continue;
     const report = (key: string, message: string, expected: string): void =>
       context.report(['services', name, 'sorry', key], message, { expected });
-    const same = realservers.find(({ address }) => address === sorry.address);
-    if (same !== undefined) {
-      report(
-        'address',
-        `the sorry server ${sorry.address} is also realserver ${same.name} of this service`,
-        'a host that is not a realserver of the service',
-      );
-    }
     if (getServiceFamily(service) !== getFamily(sorry.address)) {
       report(
         'address',

@@ -46,6 +46,24 @@ describe('a sorry server', () => {
     expect(table(host(), { overrides: [DRAINED] })).toEqual(['10.77.1.200:8080 nat 1', '127.0.0.21:80 dr 0']);
   });
 
+  it('stays in the table with weight 0 with keep', () => {
+    const policy = { ...SERVES, isSorryActive: false };
+    expect(table(host(', keep: true'), { policy })).toEqual([
+      '127.0.0.21:80 dr 1',
+      '127.0.0.22:80 dr 2',
+      '10.77.1.200:8080 nat 0',
+    ]);
+  });
+
+  it('shares the entry of a realserver with the same address and port', () => {
+    const shared = '    sorry: { address: 127.0.0.22, quiesce: true, keep: true }';
+    expect(table(shared, { down: ['web2'] })).toEqual(['127.0.0.22:80 dr 1', '127.0.0.21:80 dr 0']);
+    expect(table(shared, { policy: { ...SERVES, isSorryActive: false } })).toEqual([
+      '127.0.0.21:80 dr 1',
+      '127.0.0.22:80 dr 2',
+    ]);
+  });
+
   it('on the director itself uses the loopback address and the listener port', () => {
     expect(table('    sorry: local')).toEqual(['127.0.0.1:80 dr 1']);
   });

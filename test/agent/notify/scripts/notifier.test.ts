@@ -89,7 +89,41 @@ async function finish(): Promise<void> {
 }
 const readStoredState = () => JSON.parse(readFileSync(join(folder, 'notified.json'), 'utf8'))['INSTANCE public'];
 
+describe('the lower_priority command', () => {
+  beforeEach(() => {
+    subject = createSubject({ ...NOTIFY, lowerPriority: ['/reclaim'] });
+  });
+
+  it('waits for the master command, and runs once more for all events during its run', async () => {
+    const notifier = createNotifier();
+    notifier.onStateChange(stateChange('MASTER'));
+    notifier.onLowerPriority(stateChange('MASTER'));
+    running[0]?.end();
+    await nextTick();
+    for (let count = 0; count < 20; count++) notifier.onLowerPriority(stateChange('MASTER'));
+    await finish();
+    expect(startedCommands).toEqual(['/m', '/reclaim', '/reclaim']);
+  });
+
+  it('does not run after the director has lost the MASTER role', async () => {
+    const notifier = createNotifier();
+    notifier.onStateChange(stateChange('MASTER'));
+    notifier.onLowerPriority(stateChange('MASTER'));
+    notifier.onStateChange(stateChange('BACKUP'));
+    notifier.onLowerPriority(stateChange('MASTER'));
+    await finish();
+    expect(startedCommands).toEqual(['/m', '/b']);
+  });
+});
+
 describe('commands', () => {
+  it('pass `name` in place of the name of the instance', async () => {
+    subject = createSubject({ ...NOTIFY, any: ['/any'], name: 'VI:1' });
+    createNotifier().onStateChange(stateChange('MASTER'));
+    await finish();
+    expect(startedCommands).toEqual(['/m', '/any INSTANCE VI:1 MASTER 100']);
+  });
+
   it('run one at a time, in the order of the state changes', async () => {
     const notifier = createNotifier();
     for (const to of ['BACKUP', 'MASTER', 'FAULT'] as const) notifier.onStateChange(stateChange(to));

@@ -103,6 +103,20 @@ describe('losing the MASTER', () => {
     expect(a.frames.frames.length).toBeGreaterThan(before);
   });
 
+  it.each([
+    [{}, true],
+    [{ answerLowerPriority: false }, false],
+  ])('with %j, the winner of a split brain sends an extra advertisement: %s', (settings, answers) => {
+    const { segment, a, b } = electMaster(settings);
+    segment.lan.cut.add('a');
+    segment.clock.advance(10_000);
+    const before = a.getReport().advertsSent;
+    segment.lan.cut.delete('a');
+    segment.clock.advance(1000);
+    expect(b.getReport().state).toBe('BACKUP');
+    expect(a.getReport().advertsSent - before > 1).toBe(answers);
+  });
+
   it('a returning director preempts only if preempt is enabled', () => {
     for (const preempt of [false, true]) {
       const { segment, b } = electMaster({ preempt });

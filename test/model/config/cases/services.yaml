@@ -209,7 +209,6 @@ services:
   z: { listen: 10.0.0.9:82, mode: dr, sorry: { address: 10.0.0.3, port: 82 }, quorum: { weight: 2 } }
   w: { listen: 10.0.0.9:83, mode: dr, sorry: { address: "2001:db8::3", mode: nat } }
   v: { listen: 10.0.0.9:0, mode: dr, persistence: { timeout: 1m }, sorry: { address: 10.0.0.3, checks: [{ tcp: true }, { tcp: 80 }] } }
-#! 5:57: services.x.sorry.address: the sorry server 10.0.0.2 is also realserver web1 of this service (expected a host that is not a realserver of the service)
 #! 5:77: warning: services.x.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 2 + 1, but all realservers together have only 2
 #! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected mode: nat; alternatively, remove `port` from the sorry server)
 #! 6:89: warning: services.y.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 3, but all realservers together have only 2
