@@ -87,7 +87,7 @@ describe('an import of ipvsadm rules', () => {
 -a -u 10.0.0.100:5060 -r 10.0.0.21 -g
 -a -u 10.0.0.100:5060 -r 10.0.0.22 -i
 -A -t 10.0.0.100:81`);
-    expect(lost.join('\n')).toMatch(/^1: persistence_engine sip: .*^3: lvs_method TUN: .*^4: tcp 10.0.0.100:81: /ms);
+    expect(lost.join('\n')).toMatch(/^1: persistence_engine sip: .*^3: lvs_method: .*^4: tcp 10.0.0.100:81: /ms);
   });
 
   it('reports all invalid lines at once', () => {

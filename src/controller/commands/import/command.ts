@@ -14,7 +14,7 @@ import {
   type ImportResult,
   importKeepalived,
 } from '../../convert/keepalived/import/import-keepalived.ts';
-import { formatImportNote, type ImportNote } from '../../convert/keepalived/import/import-notes.ts';
+import { formatImportNote, formatImportNotes, type ImportNote } from '../../convert/keepalived/import/import-notes.ts';
 import type { IncludeResolver } from '../../convert/keepalived/import/preprocessor.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
@@ -159,7 +159,7 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
   for (const [group, title] of HEADINGS) {
     const matching = notes.filter(({ kind, required }) => (required ? 'required' : kind) === group);
     if (matching.length === 0 || (group === 'harmless' && output.verbosity < 0)) continue;
-    output.note([title, ...matching.map((note) => `  ${formatImportNote(note)}`)].join('\n'));
+    output.note([title, ...formatImportNotes(matching).map((line) => `  ${line}`)].join('\n'));
   }
   for (const { message, path } of topology.warnings) output.warn(`${path}: ${message}`);
   const differs = notes.some(({ kind, required }) => kind === 'lost' || required);

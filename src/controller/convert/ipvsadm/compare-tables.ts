@@ -85,11 +85,13 @@ function compareDestination(
   isComplete: boolean,
 ): string[] {
   const sameHost = destinations.filter(({ address }) => address === found.address);
-  const wanted = sameHost.find(({ port }) => port === found.port) ?? sameHost[0];
   const isSorry = sorry?.kind === 'local' ? /^(127\.|::1$)/.test(found.address) : sorry?.address === found.address;
+  const wanted = sameHost.find(({ port }) => port === found.port) ?? (isSorry ? undefined : sameHost[0]);
   if (wanted === undefined) return isSorry ? [] : [NOT_IN_TOPOLOGY];
   const checks = realservers.filter(({ address }) => address === found.address).flatMap(({ checks }) => checks);
-  const isWeightDynamic = checks.some((check) => found.weight === 0 || (check.kind === 'script' && check.setsWeight));
+  const isWeightDynamic =
+    (isSorry && found.weight <= 1) ||
+    checks.some((check) => found.weight === 0 || (check.kind === 'script' && check.setsWeight));
   const describe = ({ mode, port, weight, tunnel, upperThreshold, lowerThreshold }: IpvsDestination): Settings => ({
     'the mode': mode,
     ...(found.mode === wanted.mode ? { 'the port': port ?? 0 } : {}),

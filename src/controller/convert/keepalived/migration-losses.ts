@@ -2,17 +2,19 @@
 
 import { type Address, formatEndpoint, getHostPrefix, isInNetwork, parseAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { toSettings } from '../../../model/config/describe/setting.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
 import { MAIN_TABLE, type RouteConfig } from '../../../model/route.ts';
 import type { MarkRule } from '../../host/facts/mark-rules.ts';
 import { type Entry, toPlainValue } from '../editable-yaml-tree.ts';
 import { compareIpvsTables } from '../ipvsadm/compare-tables.ts';
+import type { KeepalivedDestination } from './import/destinations.ts';
 import type { DirectorImport } from './import/import-keepalived.ts';
 import { formatImportNote, formatOrigin } from './import/import-notes.ts';
 import type { KeepalivedConfig } from './import/keepalived-config.ts';
-import type { KeepalivedDestination } from './import/real-server-block.ts';
-import type { KeepalivedService } from './import/virtual-server-block.ts';
+import type { KeepalivedService } from './import/keepalived-service.ts';
+import { NOTIFY_KEYS } from './import/notify-commands.ts';
 import type { KeepalivedInstance } from './import/vrrp-instance-block.ts';
 import { findService, listKeepalivedKeys } from './service-keys.ts';
 
@@ -33,7 +35,8 @@ export function listLosses(config: Config, director: string, { keepalived, table
         .filter((instance) => members.includes(instance.name))
         .flatMap((instance) => findInstance(config, director, instance)?.name ?? []);
       const group = config.syncGroups.find((candidate) => ours.every((member) => candidate.members.includes(member)));
-      if (group !== undefined) return listNotifyLosses(notify, group.notify);
+      if (group !== undefined)
+        return [...listNotifyLosses(notify, group.notify), ...listNameLosses(name, notify, group)];
       const message = `no sync group of the topology has all members of vrrp_sync_group ${name}`;
       return ours.length > 1 ? [{ name: 'vrrp_sync_group', message }] : listNotifyLosses(notify, null);
     }),
@@ -94,7 +97,12 @@ function listInstanceLosses(config: Config, director: string, instance: Keepaliv
     const description = `${ours.name}: the number of ${noun} is ${before} in keepalived, but ${after} in the topology`;
     return after < before ? [createLoss(keyword, found, description)] : [];
   });
-  return [...shorter, ...listRouteLosses(instance, ours), ...listNotifyLosses(instance.shared, ours.notify)];
+  return [
+    ...shorter,
+    ...listRouteLosses(instance, ours),
+    ...listNotifyLosses(instance.shared, ours.notify),
+    ...listNameLosses(instance.name, instance.shared, ours),
+  ];
 }
 
 function listRouteLosses({ shared }: KeepalivedInstance, ours: InstanceConfig): Loss[] {
@@ -125,12 +133,24 @@ function isSameRoute(imported: Readonly<Record<string, unknown>>, ours: RouteCon
 
 function listNotifyLosses(entries: readonly Entry[], ours: NotifyConfig | null): Loss[] {
   return listEntries(entries, 'notify').flatMap((found) => {
-    const key = (['master', 'backup', 'fault', 'stop', 'any'] as const).find((name) => name === found.key);
-    if (key === undefined || ours?.[key] != null) return [];
-    return [
-      createLoss(key === 'any' ? 'notify' : `notify_${key}`, found, `the topology has no \`notify.${key}\` command`),
-    ];
+    const keyword = Object.entries(NOTIFY_KEYS).find(([, key]) => key === found.key)?.[0];
+    if (keyword === undefined || (ours !== null && toSettings(ours).has(found.key))) return [];
+    return [createLoss(keyword, found, `the topology has no \`notify.${found.key}\` command`)];
   });
+}
+
+/** A script often selects its action by the name in its second argument. */
+function listNameLosses(
+  before: string,
+  entries: readonly Entry[],
+  ours: Pick<InstanceConfig, 'name' | 'notify'>,
+): Loss[] {
+  const command = listEntries(entries, 'notify').find(({ key }) => key === 'any');
+  const after = ours.notify.name ?? ours.name;
+  if (command === undefined || ours.notify.any === null || after === before) return [];
+  return [
+    createLoss('notify', command, `the command would get the name ${after} in place of ${before}; set \`notify.name\``),
+  ];
 }
 
 function listServiceLosses(config: Config, service: KeepalivedService): Loss[] {
@@ -146,6 +166,9 @@ function listServiceLosses(config: Config, service: KeepalivedService): Loss[] {
   return [
     ...realservers,
     ...commands,
+    ...parts
+      .filter((found) => found.key === 'only_when_master' && !ours.onlyWhenMaster)
+      .map((found) => createLoss('ha_suspend', found, `${ours.name}: the topology has no \`only_when_master\``)),
     ...(sorry ? [createLoss('sorry_server', service, `${ours.name}: the topology has no \`sorry\` server`)] : []),
   ];
 }

@@ -5,3 +5,6 @@
 export function convertScriptWeight(weight: number, isReversed: boolean): number {
   return isReversed && weight !== 0 ? -weight : weight;
 }
+
+/** A larger weight has the same effect, because a priority is between 1 and 254. */
+export const TRACKER_WEIGHTS = [-253, 253] as const;

@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { formatListen, type KeepalivedService } from './import/virtual-server-block.ts';
+import { formatListen, type KeepalivedService } from './import/keepalived-service.ts';
 
 export function listServiceKeys({ listen, mark }: ServiceConfig): string[] {
   return mark === null ? listen.map((listener) => formatListen(listener, listener.protocol)) : [`mark ${mark}`];

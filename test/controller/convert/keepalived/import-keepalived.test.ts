@@ -89,7 +89,7 @@ virtual_server 10.0.0.9 80 {
     [' type gue port 6080 csum', 'tunnel: { type: gue, port: 6080, checksum: true }'],
     [' type gue port 6081 nocsum', 'tunnel: { type: gue, port: 6081, checksum: false }'],
     [' type gre', 'tunnel: { type: gre, checksum: false }'],
-    [' type ipip', 'tunnel: { type: ipip }'],
+    [' type ipip', undefined],
   ])('has a checksum only if keepalived.conf enables it:%s', (tunnel, expected) => {
     const { topology, notes } = importText(server(tunnel));
     expect(/tunnel: .*/.exec(topology?.text ?? '')?.[0]).toBe(expected);

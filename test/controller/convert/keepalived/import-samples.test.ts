@@ -1,31 +1,8 @@
-/** Imports the small files in samples/. Each shows one setting whose meaning in keepalived is easy to get wrong. */
-import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { checkKeepalivedCompatibility } from '../../../../src/controller/convert/keepalived/compatibility.ts';
 import { exportKeepalived } from '../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
-import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
-
-const getPath = (name) => resolve(import.meta.dirname, 'samples', name);
-const read = (name, edit = (text) => text) => ({ name, text: edit(readFileSync(getPath(name), 'utf8')) });
-
-/** Imports NAME.conf, or the pair NAME.lb1.conf and NAME.lb2.conf. */
-function importSample(name, edit = undefined) {
-  const files = existsSync(getPath(`${name}.conf`))
-    ? [{ director: 'lb1', file: read(`${name}.conf`, edit) }]
-    : ['lb1', 'lb2'].map((director) => ({ director, file: read(`${name}.${director}.conf`, edit) }));
-  const request = { files, include: () => [], addresses: [], names: new Map(), cluster: 'c', secrets: 'text' };
-  const { topology, notes } = importKeepalived(request);
-  return {
-    ...topology,
-    notes,
-    yaml: parse(topology.text),
-    lost: notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what),
-    required: notes.filter(({ required }) => required).map(({ what }) => what),
-  };
-}
+import { importSample, read } from './import-sample.ts';
 
 const front = (instance) => ({ instances: [{ name: 'front', ...instance }] });
 const script = (settings) => ({ scripts: [settings] });
@@ -118,7 +95,7 @@ describe('a setting that keeps its meaning', () => {
 
   it.each([
     ['fwmark-service', 'DECIDE: add `listen`'],
-    ['nat-no-inside-vip', 'DECIDE: rs1 must send its NAT replies through the MASTER'],
+    ['nat-no-inside-vip', 'DECIDE: NAT replies must pass the MASTER'],
     ['script-weight-small', 'DECIDE: when script alive fails on lb1'],
     ['service-without-vrrp', 'DECIDE: no VRRP instance holds these addresses'],
   ])('%s asks what keepalived.conf does not say', (name, question) => {

@@ -6,6 +6,7 @@
 import type { Config } from '../../../../model/config/config.ts';
 import { isSyncActive, listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
+import { applySyncGroupSettings } from '../../../../model/config/sync-group.ts';
 import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
 import { buildSslBlock } from './ssl-block.ts';
@@ -43,7 +44,8 @@ function buildDirectorBlocks(
   const { instances, scripts, syncGroups, services } = omitInstancesWithoutVips(config, unsupported);
   const own = instances.flatMap((instance) => {
     const router = instance.speakers.find((speaker) => speaker.director === director);
-    return router === undefined ? [] : [{ instance, speaker: router }];
+    // keepalived takes over a sync group only if each member would, so each needs the settings of the whole group.
+    return router === undefined ? [] : [{ instance: applySyncGroupSettings(config, instance), speaker: router }];
   });
   const names = new Set(own.map(({ instance }) => instance.name));
   const tracked = new Set(own.flatMap(({ instance }) => instance.track.scripts.map(({ name }) => name)));

@@ -70,6 +70,7 @@ function buildVirtualServerBlock(
       ...includeIf(service.mark === null, `protocol ${(listener?.protocol ?? 'tcp').toUpperCase()}`),
       ...buildPersistenceLines(service),
       ...includeIf(service.onePacket, 'ops'),
+      ...includeIf(service.onlyWhenMaster && service.mark === null, 'ha_suspend'),
       ...includeIf(start === 'down', 'alpha'),
       ...includeIf(quorum.onStop === 'down', 'omega'),
       ...includeIf(onFail.action === 'quiesce', 'inhibit_on_failure'),
@@ -118,6 +119,7 @@ function buildSorryLines(service: ServiceConfig, listener: Listener | undefined)
   return [
     `sorry_server ${sorry.address} ${sorry.port ?? port}`,
     ...includeIf(sorry.mode !== mode, `sorry_server_lvs_method ${sorry.mode.toUpperCase()}`),
+    ...includeIf(sorry.keep === true, 'sorry_server_inhibit'),
   ];
 }
 
@@ -180,7 +182,9 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
   unsupported.addIf(
     onlyWhenMaster,
     `${path}.only_when_master`,
-    'not exported; the closest keepalived option is ha_suspend, which depends on whether the VIP is present',
+    service.mark === null
+      ? 'exported as ha_suspend, which stops the checks on a BACKUP but keeps the IPVS entries'
+      : 'not exported; ha_suspend does not work with a firewall mark',
   );
   unsupported.addIf(
     drain.persistent === 'wait' || drain.onTimeout !== undefined,

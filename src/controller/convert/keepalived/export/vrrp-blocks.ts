@@ -42,6 +42,11 @@ export function buildSyncGroupBlock(
   { name, members, notify }: SyncGroupConfig,
   unsupported: UnsupportedSettings,
 ): ConfNode {
+  unsupported.addIf(
+    notify.lowerPriority !== undefined,
+    `sync_groups.${name}.notify.lower_priority`,
+    'not exported; keepalived has this command only in an instance',
+  );
   return [
     `vrrp_sync_group ${quoteWord(name)}`,
     [
@@ -53,6 +58,11 @@ export function buildSyncGroupBlock(
 }
 
 function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: UnsupportedSettings): string[] {
+  unsupported.addIf(
+    notify.name !== undefined,
+    `${path}.name`,
+    'not exported; keepalived passes the name of the block, so rename the block',
+  );
   const lines = [
     ['notify_master', 'master'],
     ['notify_backup', 'backup'],
@@ -75,7 +85,7 @@ export function buildInstanceBlocks(
   scripts: readonly TrackScriptConfig[],
   unsupported: UnsupportedSettings,
 ): readonly ConfNode[] {
-  const { name, version, preempt, advertIntervalMs } = instance;
+  const { name, version, preempt, advertIntervalMs, notify } = instance;
   reportInstanceSettings(instance, unsupported);
   const processes = buildProcessBlocks(instance, unsupported);
   const block: ConfNode = [
@@ -95,11 +105,18 @@ export function buildInstanceBlocks(
       ...includeIf(instance.virtualMac.enabled, formatUseVmac(instance)),
       ...includeIf(instance.virtualMac.enabled && instance.virtualMac.transmitFrom === 'base', 'vmac_xmit_base'),
       ...buildGarpLines(instance, unsupported),
+      ...includeIf(instance.answerLowerPriority === false, 'lower_prio_no_advert'),
       ...includeIf(instance.dontTrackPrimary === true, 'dont_track_primary'),
       ...buildTrackBlocks(instance, scripts, unsupported),
       ...includeIf(processes.size > 0, ['track_process', [...processes.keys()]]),
       ...buildAddressBlocks(instance, unsupported),
-      ...buildNotifyLines(instance.notify, `vrrp.${name}.notify`, unsupported),
+      ...buildNotifyLines(notify, `vrrp.${name}.notify`, unsupported),
+      ...unsupported.formatCommand(
+        'notify_master_rx_lower_pri',
+        notify.lowerPriority ?? null,
+        notify,
+        `vrrp.${name}.notify.lower_priority`,
+      ),
     ],
   ];
   return [...processes.values(), block];

@@ -14,14 +14,17 @@ export interface Authentication {
 /** keepalived truncates a longer password (vrrp_parser.c). */
 const PASSWORD_BYTES = 8;
 
-/** Returns undefined if keepalived ignores the block. The type must be in capital letters, as keepalived requires. */
-export function parseAuthentication(statement: Statement, notes: ImportNotes): Authentication | undefined {
-  const { at } = statement;
+/**
+ * Reads all `authentication` blocks of an instance. Returns undefined if keepalived ignores them. The type must be in
+ * capital letters, as keepalived requires.
+ */
+export function parseAuthentication(blocks: readonly Statement[], notes: ImportNotes): Authentication | undefined {
+  const at = blocks.at(-1)?.at;
+  if (at === undefined) return undefined;
   const settings = new Map<string, string | undefined>();
-  for (const line of getBlockStatements(statement)) {
-    const [keyword = '', argument] = line.words;
-    if (keyword === 'auth_type' || keyword === 'auth_pass') settings.set(keyword, argument);
-    else notes.add('lost', line.at, 'this line', 'expected auth_type or auth_pass');
+  for (const line of blocks.flatMap(getBlockStatements)) {
+    const [keyword = '', argument = ''] = line.words;
+    if (keyword === 'auth_pass' || /^(PASS|AH)$/.test(argument)) settings.set(keyword, argument);
   }
   const type = settings.get('auth_type');
   const password = settings.get('auth_pass');

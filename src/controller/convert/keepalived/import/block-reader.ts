@@ -43,39 +43,15 @@ export function getBlockStatements({ block }: Statement): readonly Statement[] {
   return block ?? [];
 }
 
-/**
- * Parses a number of seconds, which may be fractional, into milliseconds. If the number is invalid, adds an import note
- * and returns undefined.
- */
-export function parseSecondsAsMs(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
-  const seconds = parseNumber(statement, notes, index, /^(\d{1,9}(\.\d*)?|\.\d+)$/);
-  return seconds === undefined ? undefined : Math.round(seconds * 1000);
+/** Like keepalived, ignores a prefix length or the end of a range after the address. */
+export function toAddress(word = ''): Address | undefined {
+  return parseAddress(word.replace(/[-/].*/s, ''));
 }
 
-export function parseInteger(statement: Statement, notes: ImportNotes, index = 1): number | undefined {
-  return parseNumber(statement, notes, index, /^[+-]?\d{1,10}$/);
-}
-
-function parseNumber(statement: Statement, notes: ImportNotes, index: number, pattern: RegExp): number | undefined {
-  const word = statement.words[index] ?? '';
-  if (pattern.test(word)) return Number(word);
-  // keepalived uses the default in place of an invalid value. An invalid port makes it skip the whole server.
-  if (index === 1)
-    notes.add('decide', statement.at, formatStatement(statement), 'keepalived also ignores this invalid number');
-  else notes.add('lost', statement.at, formatStatement(statement), 'expected a number');
-  return undefined;
-}
-
-/** Parses an IP address. Like keepalived, it ignores a prefix length after the address. */
 export function parseAddressArgument(statement: Statement, notes: ImportNotes, index = 1): Address | undefined {
-  const address = parseAddress((statement.words[index] ?? '').replace(/\/\d+$/, ''));
+  const address = toAddress(statement.words[index]);
   if (address === undefined) notes.add('lost', statement.at, formatStatement(statement), 'expected an IP address');
   return address;
-}
-
-/** Parses a boolean argument. Anything other than `off`, `false` or `no` is true, including a missing argument. */
-export function isOn({ words }: Statement, index = 1): boolean {
-  return !/^(off|false|no)$/i.test(words[index] ?? 'on');
 }
 
 export function formatDuration(ms: number): string {

@@ -1,21 +1,42 @@
 /** Computes the timing that keepalived uses for a checker. */
+
 import { type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
-import { formatDuration, parseInteger, parseSecondsAsMs } from './block-reader.ts';
+import { formatDuration } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { MAX_TIMER_SECONDS, type NumberRule, readInteger, readSeconds, readWholeSeconds, UINT_MAX } from './numbers.ts';
 import type { Statement } from './statement-parser.ts';
 
 type TimingKey = 'interval' | 'timeout' | 'retries' | 'retry_delay' | 'warmup' | 'misc_timeout';
 type Handler = (statement: Statement) => void;
 
 /** The timing that keepalived.conf sets. A checker inherits it from its real_server and virtual_server. */
-export type Timing = Readonly<Partial<Record<TimingKey, Entry>>>;
+export type Timing = Readonly<Partial<Record<TimingKey, Entry | undefined>>>;
 
-export function createDurationHandler(state: { timing: Timing }, key: TimingKey, notes: ImportNotes): Handler {
+const MICROSECOND = 1e-6;
+const DAY_SECONDS = 86_400;
+const PAUSE: NumberRule = { range: [0, Number.MAX_SAFE_INTEGER], supported: [0, DAY_SECONDS] };
+
+const DURATIONS: Readonly<Record<Exclude<TimingKey, 'retries' | 'misc_timeout'>, NumberRule>> = {
+  interval: { range: [MICROSECOND, Number.MAX_SAFE_INTEGER], supported: [0.1, DAY_SECONDS] },
+  timeout: { range: [MICROSECOND, MAX_TIMER_SECONDS], supported: [0.1, DAY_SECONDS] },
+  retry_delay: PAUSE,
+  warmup: PAUSE,
+};
+
+function createDurationHandler(state: { timing: Timing }, key: keyof typeof DURATIONS, notes: ImportNotes): Handler {
   return (statement) => {
-    const ms = parseSecondsAsMs(statement, notes);
-    // keepalived treats a timeout or an interval of 0 as not set.
-    if (ms === 0 && key !== 'retry_delay' && key !== 'warmup') return;
+    const ms = readSeconds(statement, DURATIONS[key], notes);
     if (ms !== undefined) state.timing = { ...state.timing, [key]: entry(key, formatDuration(ms), statement.at) };
+  };
+}
+
+export function createScriptTimeoutHandler(state: { timing: Timing }, notes: ImportNotes): Handler {
+  return (statement) => {
+    const ms = readWholeSeconds(statement, { range: [0, MAX_TIMER_SECONDS] }, notes);
+    if (ms === undefined) return;
+    // 0 selects the default.
+    const timeout = ms === 0 ? undefined : entry('misc_timeout', formatDuration(ms), statement.at);
+    state.timing = { ...state.timing, misc_timeout: timeout };
   };
 }
 
@@ -31,10 +52,17 @@ export function createTimingHandlers(
     warmup: createDurationHandler(state, 'warmup', notes),
     delay_before_retry: createDurationHandler(state, 'retry_delay', notes),
     retry: (statement) => {
-      const count = parseInteger(statement, notes);
-      if (count === 0 && place === 'server')
-        notes.add('harmless', statement.at, 'retry 0', 'keepalived accepts 0 only in a checker, and ignores it here');
-      else if (count !== undefined) state.timing = { ...state.timing, retries: entry('retries', count, statement.at) };
+      if (place === 'server' && statement.words[1] === '0')
+        return notes.add(
+          'harmless',
+          statement.at,
+          'retry 0',
+          'keepalived accepts 0 only in a checker, and ignores it here',
+        );
+      const rule =
+        place === 'server' ? ({ range: [1, UINT_MAX], isStrict: true } as const) : ({ range: [0, UINT_MAX] } as const);
+      const count = readInteger(statement, { ...rule, supported: [0, 100] }, notes);
+      if (count !== undefined) state.timing = { ...state.timing, retries: entry('retries', count, statement.at) };
     },
   };
 }

@@ -1,17 +1,17 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
-import { type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
+
+import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
   getBlockStatements,
-  isOn,
   type KeywordHandlers,
   parseAddressArgument,
-  parseInteger,
   readBlock,
 } from './block-reader.ts';
-import { createDurationHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
+import { createScriptTimeoutHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { PORT, readInteger, readSwitch, reportIgnored, UINT_MAX } from './numbers.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { buildUdpEntries, UDP_KEYWORDS, type UdpStatements } from './udp-checker.ts';
@@ -24,19 +24,19 @@ export interface InheritedCheckSettings {
   readonly serviceTiming: Timing;
   readonly virtualhost: Entry | null;
   readonly scriptUser: Entry;
-  /** The port that keepalived's checker connects to by default. */
-  readonly port: number | null;
-  /** The port that lvsctl's check would use by default. */
-  readonly ownPort: number | null;
+  /** The port of the real_server, or 0. */
+  readonly port: number;
+  /** The last `connect_timeout` above the checker. SMTP_CHECK does not inherit a later one (check_smtp.c). */
+  readonly timeoutAbove: Entry | undefined;
 }
 
 interface CheckerState {
   timing: Timing;
   virtualhost: Entry | null;
-  port: number | null;
+  port: number;
   connect: Entry | null;
-  readonly from: Entry[];
-  readonly more: Entry[];
+  readonly from: Map<string, Entry>;
+  readonly more: Map<string, Entry>;
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
   sni: Entry | boolean;
@@ -60,13 +60,13 @@ export const CHECKERS = [
 export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Draft[] {
   const keyword = statement.words[0] ?? '';
   const state: CheckerState = {
-    timing: inherited.timing,
+    timing: keyword === 'SMTP_CHECK' ? { ...inherited.timing, timeout: inherited.timeoutAbove } : inherited.timing,
     virtualhost: inherited.virtualhost,
     port: inherited.port,
     connect: null,
     argument: null,
-    from: [],
-    more: [],
+    from: new Map(),
+    more: new Map(),
     sni: false,
     user: inherited.scriptUser,
     urls: [],
@@ -78,16 +78,34 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     SKIPPED_IN_CHECKER,
     notes,
   );
-  return buildKindEntries(keyword, statement, state, notes).map((head) =>
-    map(...head, ...buildTargetAndTiming(state, inherited, keyword, statement.at)),
+  const checks = buildKindEntries(keyword, statement, state, notes);
+  const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK';
+  if (hasPort && state.port === 0 && checks.length > 0)
+    notes.add('lost', statement.at, formatStatement(statement), NO_PORT_REASON);
+  return checks.map((head) =>
+    map(
+      ...head,
+      hasPort && state.port !== 0 ? entry('port', state.port, statement.at) : null,
+      state.connect === null ? null : entry('connect', map(state.connect), statement.at),
+      state.from.size === 0 ? null : entry('from', map(...state.from.values()), statement.at),
+      ...resolveTiming(keyword, state.timing, inherited.serviceTiming, statement.at),
+    ),
   );
+}
+
+const NO_PORT_REASON =
+  'without a port in the real_server or connect_port, keepalived connects to port 0 and the check fails; lvsctl uses the port of the service';
+
+/** A repeated keyword replaces the earlier value. */
+function put(entries: Map<string, Entry>, found: Entry): void {
+  entries.set(found.key, found);
 }
 
 function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordHandlers {
   return {
     ...createTimingHandlers(state, 'checker', notes),
     connect_port: (statement) => {
-      state.port = parseInteger(statement, notes) ?? state.port;
+      state.port = readInteger(statement, PORT, notes) ?? state.port;
     },
     connect_ip: (statement) => {
       const address = parseAddressArgument(statement, notes);
@@ -95,22 +113,23 @@ function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordH
     },
     bindto: (statement) => {
       const address = parseAddressArgument(statement, notes);
-      if (address !== undefined) state.from.push(entry('address', address, statement.at));
+      if (address !== undefined) put(state.from, entry('address', address, statement.at));
     },
     bind_port: (statement) => {
-      const port = parseInteger(statement, notes);
-      if (port !== undefined) state.from.push(entry('port', port, statement.at));
+      const port = readInteger(statement, PORT, notes);
+      if (port !== undefined) put(state.from, entry('port', port, statement.at));
     },
     fwmark: (statement) => {
-      const mark = parseInteger(statement, notes);
-      if (mark !== undefined) state.more.push(entry('mark', mark, statement.at));
+      const mark = readInteger(statement, { range: [0, UINT_MAX] }, notes);
+      if (mark === 0) state.more.delete('mark');
+      else if (mark !== undefined) put(state.more, entry('mark', mark, statement.at));
     },
   };
 }
 
 function createKindHandlers(keyword: string, state: CheckerState, notes: ImportNotes): KeywordHandlers {
   const text = (key: string) => (statement: Statement) => {
-    state.more.push(entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at));
+    put(state.more, entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at));
   };
   const handlersByKind: Readonly<Record<string, KeywordHandlers>> = {
     HTTP_GET: {
@@ -123,18 +142,25 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
     SMTP_CHECK: { helo_name: text('helo') },
     DNS_CHECK: {
       name: (statement) => {
-        state.argument = { kind: 'value', value: escapeSecretSyntax(statement.words[1] ?? '.') };
+        const [, name = '.'] = statement.words;
+        if (state.argument !== null) reportIgnored(statement, 'it uses only the first name', notes);
+        else if (/^\..|^.\.|\.\./.test(name))
+          reportIgnored(statement, 'it rejects an empty label, and a first label of one letter', notes);
+        else state.argument = { kind: 'value', value: escapeSecretSyntax(name) };
       },
-      type: ({ words, at }) => void state.more.push(entry('type', (words[1] ?? '').toUpperCase(), at)),
+      type: (statement) => {
+        const type = (statement.words[1] ?? '').toUpperCase();
+        if (/^(A|NS|CNAME|SOA|MX|TXT|AAAA)$/.test(type)) put(state.more, entry('type', type, statement.at));
+        else if (!/^(RRSIG|DNSKEY)$/.test(type)) reportIgnored(statement, 'it does not know this type', notes);
+        else notes.add('lost', statement.at, formatStatement(statement), 'lvsctl cannot query this type');
+      },
     },
     MISC_CHECK: {
       misc_path: (statement) => {
         state.argument = parseCommand(statement, notes)?.run ?? null;
       },
-      misc_timeout: createDurationHandler(state, 'misc_timeout', notes),
-      misc_dynamic: (statement) => {
-        if (isOn(statement)) state.more.push(entry('sets_weight', true, statement.at));
-      },
+      misc_timeout: createScriptTimeoutHandler(state, notes),
+      misc_dynamic: ({ at }) => put(state.more, entry('sets_weight', true, at)),
       user: ({ words, at }) => {
         state.user = parseUser(words.slice(1), at) ?? state.user;
       },
@@ -145,7 +171,8 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
   };
   const ssl: KeywordHandlers = {
     enable_sni: (statement) => {
-      if (typeof state.sni === 'boolean' || !isOn(statement)) state.sni = isOn(statement);
+      const isOn = readSwitch(statement, notes);
+      if (isOn === false || (isOn && typeof state.sni === 'boolean')) state.sni = isOn;
     },
     sni_name: ({ words: [, name], at }) => {
       state.sni = name === undefined || entry('sni', escapeSecretSyntax(name), at);
@@ -153,6 +180,9 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
   };
   return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});
 }
+
+/** keepalived's default. A mail server may treat the director's own name differently. */
+const DEFAULT_HELO = 'smtpchecker.keepalived.org';
 
 type CheckEntries = readonly (Entry | null)[];
 
@@ -167,11 +197,13 @@ function buildKindEntries(
   notes: ImportNotes,
 ): CheckEntries[] {
   const { at } = statement;
-  const { argument, more } = state;
+  const { argument } = state;
+  const more = [...state.more.values()];
   if (keyword === 'HTTP_GET' || keyword === 'SSL_GET') return buildUrlEntries(keyword, statement, state, notes);
   if (keyword === 'TCP_CHECK') return [[entry('tcp', true, at), ...more]];
   if (keyword === 'PING_CHECK') return [[entry('ping', true, at), ...more]];
-  if (keyword === 'SMTP_CHECK') return [[entry('smtp', true, at), ...more]];
+  if (keyword === 'SMTP_CHECK')
+    return [[entry('smtp', true, at), state.more.has('helo') ? null : entry('helo', DEFAULT_HELO, at), ...more]];
   // keepalived queries the SOA record of the root zone by default (check_dns.c).
   if (keyword === 'DNS_CHECK') {
     const type = more.some(({ key }) => key === 'type') ? null : entry('type', 'SOA', at);
@@ -193,28 +225,12 @@ function buildUrlEntries(
   notes: ImportNotes,
 ): CheckEntries[] {
   const { at } = statement;
-  if (state.urls.length === 0) notes.add('lost', at, formatStatement(statement), 'the check has no url block');
+  const urls = state.urls.filter((url) => getBlockStatements(url).some(({ words }) => words[0] === 'path'));
+  for (const url of state.urls) if (!urls.includes(url)) reportIgnored(url, 'the url has no path', notes);
+  if (urls.length === 0) reportIgnored(statement, 'the check has no url with a path', notes);
+  const reason = `keepalived fetches one of the ${urls.length} urls in each interval, but lvsctl fetches all of them`;
+  if (urls.length > 1) notes.add('decide', at, formatStatement(statement), reason);
   const kind = keyword === 'SSL_GET' ? 'https' : 'http';
   const settings = { kind, virtualhost: state.virtualhost, sni: state.sni } as const;
-  return state.urls.map((url) => [...parseUrl(url, settings, notes), ...state.more]);
-}
-
-/**
- * Builds the entries that say where and how often a health check connects. The port is omitted if it equals lvsctl's
- * default.
- */
-function buildTargetAndTiming(
-  state: CheckerState,
-  inherited: InheritedCheckSettings,
-  keyword: string,
-  at: Origin,
-): CheckEntries {
-  const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK' && state.port !== inherited.ownPort;
-  const port = hasPort && state.port !== null ? entry('port', state.port, at) : null;
-  return [
-    port,
-    state.connect === null ? null : entry('connect', map(state.connect), at),
-    state.from.length === 0 ? null : entry('from', map(...state.from), at),
-    ...resolveTiming(keyword, state.timing, inherited.serviceTiming, at),
-  ];
+  return urls.map((url) => [...parseUrl(url, settings, notes), ...state.more.values()]);
 }

@@ -2,7 +2,7 @@
  * Builds the `directors` section. keepalived.conf contains a director's own address only if it sets a source address
  * for VRRP.
  */
-import { type Address, getFamily } from '../../../../model/address.ts';
+import { type Address, getFamily, isLinkLocal } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { ImportedDirector, VirtualRouter } from './merge-directors.ts';
@@ -32,55 +32,92 @@ const PLACEHOLDER = '192.0.2.';
 /** The IPv6 documentation prefix (RFC 3849). */
 const PLACEHOLDER_V6 = '2001:db8::';
 
+export interface DirectorsSection {
+  readonly section: Draft;
+  /** The source addresses that are not the first `dip` of their interface, which an instance uses by default. */
+  readonly sources: ReadonlyMap<KeepalivedInstance, string>;
+}
+
 export function buildDirectorsSection(
   directors: readonly ImportedDirector[],
   routers: readonly VirtualRouter[],
   { addresses: given, logins }: KnownSettings,
   notes: ImportNotes,
-): Draft {
+): DirectorsSection {
+  const sources = new Map<KeepalivedInstance, string>();
   const placeholders = { count: 10 };
-  return map(
-    ...directors.map(({ name }) => {
-      const dips = new Map<string, Set<string>>();
-      const countBefore = placeholders.count;
-      const own = given.filter(({ director }) => director === name);
-      const sides = routers.flatMap((router) => router.sides.filter(({ director }) => director === name));
-      // Add the director's addresses (`dip`) in the order of its VRRP instances. The order matters, because an instance
-      // uses the first address by default.
-      for (const { instance } of sides) {
-        const { interface: interfaceName, source } = instance;
-        if (interfaceName === null) continue;
-        const candidates = own.filter((dip) => dip.interface === interfaceName).map(({ address }) => address);
-        const known = source ?? candidates.find((address) => getFamily(address) === instance.family) ?? candidates[0];
-        if (known !== undefined) addDip(dips, interfaceName, known);
-        else addPlaceholderAddress(name, instance, dips, placeholders, notes);
-      }
-      const others = own.filter(
-        ({ address }) => !sides.some(({ instance }) => instance.source === address && instance.interface !== null),
-      );
-      for (const other of others) addDip(dips, other.interface, other.address);
-      if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
-      const details = { login: logins.get(name) ?? {}, hasPlaceholder: placeholders.count > countBefore };
-      return buildDirectorEntry(name, dips, details, sides[0]?.instance.at ?? null);
-    }),
-  );
+  const entries = directors.map(({ name }) => {
+    const countBefore = placeholders.count;
+    const own = given.filter(({ director }) => director === name);
+    const instances = routers
+      .flatMap(({ sides }) => sides.filter(({ director }) => director === name))
+      .map(({ instance }) => instance);
+    const state: DirectorState = { name, own, instances, dips: new Map(), sources, placeholders };
+    const { dips } = state;
+    // The order matters, because an instance uses the first interface and its first address by default.
+    for (const instance of instances) addSourceAddress(instance, state, notes);
+    const others = own.filter(({ address }) => !instances.some(({ source }) => source === address));
+    for (const other of others) addDip(dips, other.interface, other.address);
+    if (dips.size === 0) addDip(dips, 'eth0', `${PLACEHOLDER}${++placeholders.count}`);
+    const details = { login: logins.get(name) ?? {}, hasPlaceholder: placeholders.count > countBefore };
+    return buildDirectorEntry(name, dips, details, instances[0]?.at ?? null);
+  });
+  return { section: map(...entries), sources };
 }
 
-function addPlaceholderAddress(
-  name: string,
-  { interface: interfaceName, family, at, name: instance }: KeepalivedInstance,
-  dips: Map<string, Set<string>>,
-  placeholders: { count: number },
+interface DirectorState {
+  readonly name: string;
+  /** The addresses from the command line or the host. */
+  readonly own: readonly DirectorAddress[];
+  readonly instances: readonly KeepalivedInstance[];
+  readonly dips: Map<string, Set<string>>;
+  readonly sources: Map<KeepalivedInstance, string>;
+  readonly placeholders: { count: number };
+}
+
+function addSourceAddress(instance: KeepalivedInstance, state: DirectorState, notes: ImportNotes): void {
+  const { family, transport, source } = instance;
+  const device = instance.interface ?? chooseInterface(instance, state, notes);
+  const candidates = state.own.filter((dip) => dip.interface === device).map(({ address }) => address);
+  const known = source ?? candidates.find((address) => getFamily(address) === family) ?? candidates[0];
+  const first = [...(state.dips.get(device) ?? [])].find((address) => address.includes(':') === (family === 6));
+  const usesLinkLocal = family === 6 && transport === 'multicast';
+  if (known !== undefined) {
+    addDip(state.dips, device, known);
+    if (usesLinkLocal ? source !== null && isLinkLocal(source) : known !== (first ?? known))
+      state.sources.set(instance, known);
+  } else if (!usesLinkLocal || !state.dips.has(device)) guessSourceAddress(instance, device, first, state, notes);
+}
+
+/** @param first - the first `dip` of the interface in the family of the instance, if there is one */
+function guessSourceAddress(
+  { family, at, name }: KeepalivedInstance,
+  device: string,
+  first: string | undefined,
+  state: DirectorState,
   notes: ImportNotes,
 ): void {
-  if (interfaceName === null || dips.has(interfaceName)) return;
-  addDip(
-    dips,
-    interfaceName,
-    family === 4 ? `${PLACEHOLDER}${++placeholders.count}` : `${PLACEHOLDER_V6}${++placeholders.count}`,
-  );
-  const reason = `the file does not contain the director's own address on ${interfaceName}; pass --dip ${name}:${interfaceName}=ADDRESS`;
-  notes.add('decide', at, `vrrp_instance ${instance}`, reason);
+  const ask = (reason: string): void =>
+    notes.add('decide', at, `vrrp_instance ${name}`, `${reason} pass --dip ${state.name}:${device}=ADDRESS`);
+  if (first === undefined) {
+    addDip(state.dips, device, `${family === 4 ? PLACEHOLDER : PLACEHOLDER_V6}${++state.placeholders.count}`);
+    ask(`the file does not contain the director's own address on ${device};`);
+  } else if (state.instances.some(({ source }) => source === first))
+    ask(`it also gets the source address ${first}; if ${device} has another primary address,`);
+}
+
+/** keepalived needs no interface for a unicast instance that has a source address. */
+function chooseInterface(
+  { source, at, name }: KeepalivedInstance,
+  { name: director, own, instances }: DirectorState,
+  notes: ImportNotes,
+): string {
+  const first = instances.find((other) => other.interface !== null)?.interface;
+  const known = own.find(({ address }) => address === source)?.interface;
+  const chosen = first ?? known ?? own[0]?.interface ?? 'eth0';
+  const reason = `the instance has no interface, so ${director} uses ${chosen}; check \`dip\` and \`interface\``;
+  if (chosen !== known) notes.add('decide', at, `vrrp_instance ${name}`, reason);
+  return chosen;
 }
 
 /**
@@ -95,7 +132,7 @@ function buildDirectorEntry(
   at: Origin | null,
 ): Entry {
   const comment = hasPlaceholder
-    ? `DECIDE: enter the real addresses of ${name}. Those that start with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
+    ? `DECIDE: enter the real addresses of the directors. Those that start with ${PLACEHOLDER} or ${PLACEHOLDER_V6} are placeholders.`
     : null;
   const dip = [...dips].map(([interfaceName, all]) =>
     entry(interfaceName, all.size === 1 ? ([...all][0] ?? '') : values([...all], null)),

@@ -1,18 +1,18 @@
 /** Converts the `global_defs { … }` blocks. */
+
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
   formatDuration,
   getBlockStatements,
-  isOn,
   type KeywordHandlers,
   parseAddressArgument,
-  parseInteger,
   readBlock,
 } from './block-reader.ts';
 import { parseUser, SECURE_SCRIPT_USER } from './commands.ts';
-import { createGarpHandlers, type GarpSettings } from './gratuitous-arp.ts';
+import { createGarpHandlers, type GarpSettings, inheritGarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { buildAlertsSection, isVrrpMailDefault, MAIL_KEYWORDS } from './mail-settings.ts';
+import { buildAlertsSection, createMailSwitchHandlers, isVrrpMailDefault, MAIL_KEYWORDS } from './mail-settings.ts';
+import { readInteger, readSwitch, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
@@ -20,6 +20,7 @@ interface GlobalState {
   routerId: string | null;
   version: 2 | 3;
   isStrict: boolean;
+  answersLowerPriority: boolean;
   vmacPrefix: string;
   /** The `v3_checksum_as_v2` statement, if it is on. */
   plainChecksum: Statement | null;
@@ -51,6 +52,7 @@ export function parseGlobalDefs(
     routerId: null,
     version: 2,
     isStrict: false,
+    answersLowerPriority: true,
     vmacPrefix: 'vrrp',
     plainChecksum: null,
     garp: {},
@@ -67,6 +69,7 @@ export function parseGlobalDefs(
   const ipvsSection = ipvs.length === 0 ? [] : [entry('ipvs', map(...ipvs), ipvs[0]?.at)];
   return {
     ...state,
+    garp: inheritGarpSettings(state.garp),
     mailsAboutVrrp: isVrrpMailDefault(settings),
     sections: [...ipvsSection, ...buildAlertsSection(settings, statements, notes)],
   };
@@ -77,13 +80,14 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     const address = parseAddressArgument(statement, notes);
     if (address !== undefined) state.multicastGroup[family] = entry('multicast_group', address, statement.at);
   };
+  const timeouts = new Map<string, Entry>();
   const setFlush = (key: string) => (statement: Statement) => state.ipvs.set(key, entry(key, 'flush', statement.at));
   return {
     router_id: ({ words }) => {
       state.routerId = words[1] ?? null;
     },
     vrrp_version: (statement) => {
-      state.version = parseInteger(statement, notes) === 3 ? 3 : 2;
+      state.version = (readInteger(statement, { range: [2, 3] }, notes) ?? state.version) === 3 ? 3 : 2;
     },
     vmac_prefix: ({ words }) => {
       state.vmacPrefix = words[1] ?? state.vmacPrefix;
@@ -91,8 +95,11 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     vrrp_strict: () => {
       state.isStrict = true;
     },
+    vrrp_lower_prio_no_advert: (statement) => {
+      state.answersLowerPriority = !(readSwitch(statement, notes) ?? !state.answersLowerPriority);
+    },
     v3_checksum_as_v2: (statement) => {
-      state.plainChecksum = isOn(statement) ? statement : null;
+      state.plainChecksum = readSwitch(statement, notes) ? statement : null;
     },
     vrrp_mcast_group4: setMulticastGroup(4),
     vrrp_mcast_group6: setMulticastGroup(6),
@@ -100,12 +107,15 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
       state.scriptUser = parseUser(words.slice(1), at) ?? state.scriptUser;
     },
     lvs_sync_daemon: (statement) => {
-      state.syncDaemon = statement;
+      if (state.syncDaemon === null) state.syncDaemon = statement;
+      else reportIgnored(statement, 'it uses only the first lvs_sync_daemon', notes);
     },
     lvs_timeouts: (statement) => {
-      const timeouts = parseTimeouts(statement, notes);
-      if (timeouts.length > 0) state.ipvs.set('timeouts', entry('timeouts', map(...timeouts), statement.at));
+      updateTimeouts(timeouts, statement, notes);
+      if (timeouts.size === 0) state.ipvs.delete('timeouts');
+      else state.ipvs.set('timeouts', entry('timeouts', map(...timeouts.values()), statement.at));
     },
+    ...createMailSwitchHandlers(notes),
     lvs_flush: setFlush('on_start'),
     lvs_flush_on_stop: setFlush('on_stop'),
     lvs_flush_onstop: setFlush('on_stop'),
@@ -122,14 +132,25 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
 
 const TIMEOUT_KEYS = new Map(Object.entries({ tcp: 'tcp', tcpfin: 'tcp_fin', udp: 'udp' }));
 
-function parseTimeouts({ words, at }: Statement, notes: ImportNotes): Entry[] {
-  const parts: Entry[] = [];
-  for (let index = 1; index < words.length; index += 2) {
-    const [name = '', seconds = ''] = words.slice(index);
-    const key = TIMEOUT_KEYS.get(name);
-    if (key !== undefined && /^\d{1,7}$/.test(seconds))
-      parts.push(entry(key, formatDuration(Number(seconds) * 1000), at));
-    else notes.add('lost', at, `${name} ${seconds}`, 'expected tcp, tcpfin or udp, followed by a number of seconds');
+const DAY_SECONDS = 86_400;
+
+function updateTimeouts(timeouts: Map<string, Entry>, statement: Statement, notes: ImportNotes): void {
+  const { words, at } = statement;
+  const rule = { range: [0, 31 * DAY_SECONDS], supported: [0, 24 * DAY_SECONDS], isStrict: true } as const;
+  for (let index = 1; index < words.length; index++) {
+    const key = TIMEOUT_KEYS.get(words[index] ?? '');
+    if (key === undefined) {
+      notes.add(
+        'decide',
+        at,
+        `lvs_timeouts ${words[index]}`,
+        'keepalived also ignores it; it expects tcp, tcpfin or udp',
+      );
+      continue;
+    }
+    const seconds = readInteger(statement, rule, notes, ++index);
+    // With 0, the kernel keeps its timeout.
+    if (seconds === 0) timeouts.delete(key);
+    else if (seconds !== undefined) timeouts.set(key, entry(key, formatDuration(seconds * 1000), at));
   }
-  return parts;
 }

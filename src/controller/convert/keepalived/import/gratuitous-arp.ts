@@ -1,7 +1,17 @@
 /** Converts the gratuitous ARP keywords: `garp_*` in `vrrp_instance` and `vrrp_garp_*` in `global_defs`. */
+
 import { type Entry, entry, map, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
-import { formatDuration, type KeywordHandlers, parseInteger, parseSecondsAsMs } from './block-reader.ts';
+import { formatDuration, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import {
+  INT_MAX,
+  MAX_TIMER_SECONDS,
+  type NumberRule,
+  readInteger,
+  readSeconds,
+  readWholeSeconds,
+  UINT_MAX,
+} from './numbers.ts';
 import type { Statement } from './statement-parser.ts';
 
 /**
@@ -18,28 +28,41 @@ export function createGarpHandlers(
 ): KeywordHandlers {
   const put = (at: Origin, ...pairs: (readonly [key: string, value: string | number])[]): void =>
     set({ ...current(), ...Object.fromEntries(pairs.map(([key, value]) => [key, entry(key, value, at)])) });
-  const time = (key: string) => (statement: Statement) => {
-    const ms = parseSecondsAsMs(statement, notes);
-    if (ms !== undefined) put(statement.at, [key, formatDuration(ms)]);
-  };
-  const count =
-    (...keys: string[]) =>
+  const time =
+    (key: string, rule: NumberRule, read = readWholeSeconds) =>
     (statement: Statement) => {
-      const number = parseInteger(statement, notes);
-      if (number !== undefined) put(statement.at, ...keys.map((key) => [key, number] as const));
+      const ms = read(statement, rule, notes);
+      if (ms !== undefined) put(statement.at, [key, formatDuration(ms)]);
+    };
+  // keepalived raises a lower count to `min`.
+  const count =
+    (min: number, ...keys: string[]) =>
+    (statement: Statement) => {
+      const number = readInteger(statement, { range: [0, min === 0 ? INT_MAX : UINT_MAX], supported: [0, 100] }, notes);
+      if (number !== undefined) put(statement.at, ...keys.map((key) => [key, Math.max(min, number)] as const));
     };
   return {
-    [`${prefix}master_delay`]: time('again_after'),
-    [`${prefix}master_repeat`]: count('count', 'again'),
-    [`${prefix}master_refresh`]: time('refresh'),
-    [`${prefix}master_refresh_repeat`]: count('refresh_count'),
-    [`${prefix}lower_prio_delay`]: time('lower_after'),
-    [`${prefix}lower_prio_repeat`]: count('lower_count'),
-    [`${prefix}interval`]: time('interval'),
+    [`${prefix}master_delay`]: time('again_after', DELAY),
+    [`${prefix}master_repeat`]: count(1, 'count', 'again'),
+    [`${prefix}master_refresh`]: time('refresh', { range: [0, UINT_MAX], supported: [0, 86_400], fallback: 0 }),
+    [`${prefix}master_refresh_repeat`]: count(1, 'refresh_count'),
+    [`${prefix}lower_prio_delay`]: time('lower_after', DELAY),
+    [`${prefix}lower_prio_repeat`]: count(0, 'lower_count'),
+    [`${prefix}interval`]: time('interval', { range: [0, MAX_TIMER_SECONDS], supported: [0, 10] }, readSeconds),
   };
 }
 
-export function buildGarpEntry(settings: GarpSettings): Entry[] {
+const DELAY: NumberRule = { range: [0, MAX_TIMER_SECONDS], supported: [0, 600] };
+
+/** The settings for a lower priority default to the global ones for a new MASTER, not to the instance's (vrrp.c). */
+export function inheritGarpSettings(global: GarpSettings): GarpSettings {
+  const { count, again_after: delay } = global;
+  return { ...(count && { lower_count: count }), ...(delay && { lower_after: delay }), ...global };
+}
+
+/** In strict mode, keepalived sends no gratuitous ARP for an advertisement with a lower priority. */
+export function buildGarpEntry(given: GarpSettings, isStrict: boolean): Entry[] {
+  const settings: GarpSettings = isStrict ? { ...given, lower_count: entry('count', 0) } : given;
   const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
   // By default, keepalived does not repeat gratuitous ARP periodically. A delay of 0 turns off its second round.
   const hasSecondRound = settings['again_after'] === undefined || toPlainValue(settings['again_after'].draft) !== '0s';

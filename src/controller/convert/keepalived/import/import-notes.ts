@@ -63,3 +63,17 @@ export function formatOrigin({ file, line }: Origin): string {
 export function formatImportNote({ at, what, why }: ImportNote): string {
   return `${formatOrigin(at)}: ${what}: ${why}`;
 }
+
+const MAX_LISTED_PLACES = 5;
+
+/** Formats notes with one line for each statement and reason. The line lists the other places of the statement. */
+export function formatImportNotes(notes: readonly ImportNote[]): string[] {
+  return [...Map.groupBy(notes, ({ what, why }) => `${what} ${why}`).values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const places = others
+      .slice(0, MAX_LISTED_PLACES)
+      .map(({ at }) => (at.file === first.at.file ? `line ${at.line}` : formatOrigin(at)));
+    const more = others.length > places.length ? ` and ${others.length - places.length} more` : '';
+    return `${formatImportNote(first)}${others.length === 0 ? '' : ` (also ${places.join(', ')}${more})`}`;
+  });
+}

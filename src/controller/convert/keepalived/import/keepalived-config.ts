@@ -5,7 +5,8 @@ import type { Entry } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { readBlock } from './block-reader.ts';
 import { parseGlobalDefs } from './global-defs-block.ts';
-import type { ImportNotes } from './import-notes.ts';
+import { ImportNotes } from './import-notes.ts';
+import { buildServices, type KeepalivedService } from './keepalived-service.ts';
 import { parseServerGroup } from './listen-addresses.ts';
 import { buildAlertEntry } from './mail-settings.ts';
 import { SKIPPED_AT_TOP_LEVEL } from './skipped-global-keywords.ts';
@@ -13,10 +14,12 @@ import { applySslBlock } from './ssl-block.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
+import { applyGroupRules, claimMembers } from './sync-group-rules.ts';
 import type { ScriptsByName, TrackerDefinitions } from './track-blocks.ts';
 import { parseTrackProcess } from './track-process-block.ts';
-import { type KeepalivedService, parseVirtualServer } from './virtual-server-block.ts';
+import { parseVirtualServer } from './virtual-server-block.ts';
 import { type KeepalivedInstance, parseInstance } from './vrrp-instance-block.ts';
+import { OWNER_PRIORITY } from './vrrp-instance-entries.ts';
 import { parseVrrpScript } from './vrrp-script-block.ts';
 
 export interface KeepalivedConfig {
@@ -74,21 +77,30 @@ export function parseKeepalivedConfig(
       new Map([...all].filter(([name]) => earlier.has(`${keyword} ${name}`)));
     return { scripts: select('vrrp_script', scripts), processes: select('vrrp_track_process', processes) };
   };
-  const groups = findBlocks('vrrp_sync_group').map((block) => {
+  const parsedGroups = findBlocks('vrrp_sync_group').map((block) => {
     const group = parseSyncGroup(block, selectDefinitions(block), scriptUser, notes);
     return { ...group, notify: [...group.notify, ...buildAlertEntry(block, globals)] };
   });
-  const context = { globals, groups, virtualInterfaces: new Set<string>(), addresses: host.addresses };
-  const instances = findBlocks('vrrp_instance').flatMap((block) => {
-    const instance = parseInstance(block, { ...context, ...selectDefinitions(block) }, notes);
-    return instance === undefined
-      ? []
-      : { ...instance, shared: [...instance.shared, ...buildAlertEntry(block, globals)] };
-  });
-  const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
-  const services = findBlocks('virtual_server').flatMap((block) =>
-    parseVirtualServer(block, { groups: serverGroups, scriptUser, table: host.table }, notes),
+  const groups = claimMembers(parsedGroups, notes);
+  const parseInstances = (owners: ReadonlySet<string>, into: ImportNotes): KeepalivedInstance[] => {
+    const context = { globals, groups, owners, virtualInterfaces: new Set<string>(), addresses: host.addresses };
+    return findBlocks('vrrp_instance').flatMap((block) => {
+      const instance = parseInstance(block, { ...context, ...selectDefinitions(block) }, into);
+      return instance === undefined
+        ? []
+        : { ...instance, shared: [...instance.shared, ...buildAlertEntry(block, globals)] };
+    });
+  };
+  // The trackers of a group depend on the priorities of all its members, so these are read first.
+  const hasGroupTrackers = groups.some(({ trackers }) => trackers.length > 0);
+  const owners = (hasGroupTrackers ? parseInstances(new Set(), new ImportNotes()) : []).filter(
+    ({ priority }) => priority === OWNER_PRIORITY,
   );
+  const instances = applyGroupRules(parseInstances(new Set(owners.map(({ name }) => name)), notes), groups, notes);
+  const serverGroups = mapByName('virtual_server_group', (block) => parseServerGroup(block, notes));
+  const context = { groups: serverGroups, scriptUser, table: host.table };
+  const servers = findBlocks('virtual_server').flatMap((block) => parseVirtualServer(block, context, notes) ?? []);
+  const services = buildServices(servers, new Set(instances.flatMap(({ vips }) => vips)), notes);
   return {
     routerId,
     instances,
@@ -99,7 +111,13 @@ export function parseKeepalivedConfig(
   };
 }
 
-const NAMED_BLOCKS: readonly string[] = ['vrrp_instance', 'vrrp_sync_group', 'vrrp_script', 'vrrp_track_process'];
+const NAMED_BLOCKS: readonly string[] = [
+  'vrrp_instance',
+  'vrrp_sync_group',
+  'vrrp_script',
+  'vrrp_track_process',
+  'virtual_server_group',
+];
 
 /** keepalived requires a name, and uses only the first block with each name. */
 function omitInvalidBlocks(statements: readonly Statement[], notes: ImportNotes): Statement[] {
@@ -126,8 +144,10 @@ function selectTrackedScripts(
   instances: readonly KeepalivedInstance[],
   notes: ImportNotes,
 ): Entry[] {
-  const tracked = new Set(instances.flatMap(({ trackedScripts }) => trackedScripts));
-  const parts = [...scripts.values()].map(({ part }) => part);
+  const tracked = new Set(
+    instances.flatMap(({ trackers }) => trackers.filter(({ kind }) => kind === 'scripts').map(({ name }) => name)),
+  );
+  const parts = [...scripts.values()].flatMap((script) => script?.part ?? []);
   for (const { key, at } of parts)
     if (!tracked.has(key) && at !== null)
       notes.add(

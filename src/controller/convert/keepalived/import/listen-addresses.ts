@@ -2,9 +2,18 @@
  * Parses what a virtual_server listens on: an address and port, a firewall mark, or a virtual_server_group with address
  * ranges.
  */
-import { type Address, addressFromBytes, addressToBytes, getFamily, parseAddress } from '../../../../model/address.ts';
-import { getBlockStatements } from './block-reader.ts';
+
+import {
+  type Address,
+  addressFromBytes,
+  addressToBytes,
+  type Family,
+  getFamily,
+  parseAddress,
+} from '../../../../model/address.ts';
+import { getBlockStatements, toAddress } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { reportIgnored, toInteger, toPort, UINT_MAX } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedListener {
@@ -13,6 +22,8 @@ export interface KeepalivedListener {
   /** The port that the virtual_server listens on. 0 means any port. */
   readonly port: number;
   readonly mark: number | null;
+  /** The address family that a group states for a mark. */
+  readonly family?: Family;
 }
 
 /**
@@ -22,7 +33,7 @@ export interface KeepalivedListener {
 const MAX_RANGE_SIZE = 256;
 
 export function parseServerGroup(statement: Statement, notes: ImportNotes): KeepalivedListener[] {
-  return getBlockStatements(statement).flatMap((line) => parseListener(line, line.words, notes));
+  return getBlockStatements(statement).flatMap((line) => parseListener(line, line.words, true, notes));
 }
 
 export function resolveListeners(
@@ -31,7 +42,7 @@ export function resolveListeners(
   notes: ImportNotes,
 ): readonly KeepalivedListener[] {
   const [, first = '', second = ''] = statement.words;
-  if (first !== 'group') return parseListener(statement, statement.words.slice(1), notes);
+  if (first !== 'group') return parseListener(statement, statement.words.slice(1), false, notes);
   const group = groups.get(second);
   if (group === undefined)
     notes.add('lost', statement.at, formatStatement(statement), `virtual_server_group ${second} is not defined`);
@@ -43,43 +54,66 @@ export function listListenAddresses(listen: readonly string[]): Address[] {
   return listen.flatMap((text) => parseAddress(text.slice(0, text.lastIndexOf(':')).replace(/^\[|\]$/g, '')) ?? []);
 }
 
-function parseListener(statement: Statement, words: readonly string[], notes: ImportNotes): KeepalivedListener[] {
-  const [first = '', second] = words;
-  if (first === 'fwmark') {
-    const mark = Number(second);
-    if (Number.isSafeInteger(mark) && mark > 0) return [{ address: null, port: 0, mark }];
-  }
-  const addresses = parseAddressRange(first);
-  const port = second === undefined ? 0 : Number(second);
-  if (typeof addresses !== 'string' && Number.isInteger(port) && port >= 0 && port <= 65_535)
-    return addresses.map((address) => ({ address, port, mark: null }));
-  const reason = typeof addresses === 'string' ? addresses : 'expected a port';
-  notes.add('lost', statement.at, formatStatement(statement), reason);
-  return [];
+function parseListener(
+  statement: Statement,
+  words: readonly string[],
+  isInGroup: boolean,
+  notes: ImportNotes,
+): KeepalivedListener[] {
+  const [first = '', second, family] = words;
+  const found =
+    first === 'fwmark' ? parseMark(second, isInGroup ? family : undefined) : parseAddresses(first, second, isInGroup);
+  if (found === null) reportIgnored(statement, 'the range is empty or the prefix has host bits', notes);
+  else if (typeof found === 'string') notes.add('lost', statement.at, formatStatement(statement), found);
+  else if (!isInGroup && first.includes('-'))
+    notes.add('decide', statement.at, formatStatement(statement), RANGE_OUTSIDE_GROUP_REASON);
+  return Array.isArray(found) ? found : [];
+}
+
+const RANGE_OUTSIDE_GROUP_REASON = 'outside a group, keepalived also uses only the first address of a range';
+
+function parseMark(word = '', family?: string): KeepalivedListener[] | string {
+  const mark = toInteger(word, { range: [1, UINT_MAX] });
+  if (mark === undefined) return 'expected a mark above 0';
+  if (family === undefined) return [{ address: null, port: 0, mark }];
+  if (!/^inet6?$/.test(family)) return 'expected inet or inet6 after the mark';
+  return [{ address: null, port: 0, mark, family: family === 'inet' ? 4 : 6 }];
+}
+
+function parseAddresses(
+  text: string,
+  portWord: string | undefined,
+  allowsRange: boolean,
+): KeepalivedListener[] | string | null {
+  const [first, port] = [toAddress(text), toPort(portWord)];
+  if (first === undefined) return 'expected an IP address';
+  if (port === undefined) return 'expected a port';
+  const addresses = allowsRange ? parseAddressRange(first, text) : [first];
+  return Array.isArray(addresses) ? addresses.map((address) => ({ address, port, mark: null })) : addresses;
 }
 
 /**
  * Parses an address `A`, a range `A-B`, a range `A-N` or a prefix `A/BITS`. In `A-N`, the last address is A with its
- * last number replaced by N. Returns an error message if the range is invalid.
+ * last number replaced by N. Returns null if keepalived skips the range, or a message if it cannot be imported.
  */
-function parseAddressRange(text: string): readonly Address[] | string {
+function parseAddressRange(from: Address, text: string): Address[] | string | null {
   const [host = '', rest = ''] = text.split(/[-/]/, 2);
-  const from = parseAddress(host);
-  if (from === undefined) return 'expected an IP address';
   if (rest === '') return [from];
   const start = addressToBigInt(from);
-  const total = getFamily(from) === 4 ? 32 : 128;
-  if (text.includes('/')) {
-    const bits = total - Number(rest);
-    return Number.isInteger(bits) && bits >= 0 && bits <= 8 ? expandRange(from, 1 << bits) : RANGE_SIZE_REASON;
-  }
+  if (text.includes('/')) return expandPrefix(from, (getFamily(from) === 4 ? 32 : 128) - Number(rest));
   const end = parseAddress(rest) ?? parseAddress(host.replace(/[0-9a-fA-F]+$/, rest));
   if (end === undefined || getFamily(end) !== getFamily(from)) return 'expected an address range';
   const count = addressToBigInt(end) - start + 1n;
-  return count > 0n && count <= BigInt(MAX_RANGE_SIZE) ? expandRange(from, Number(count)) : RANGE_SIZE_REASON;
+  if (count < (parseAddress(rest) === undefined ? 2n : 1n)) return null;
+  return count <= BigInt(MAX_RANGE_SIZE) ? expandRange(from, Number(count)) : RANGE_SIZE_REASON;
 }
 
 const RANGE_SIZE_REASON = `the range must contain 1 to ${MAX_RANGE_SIZE} addresses, because each address becomes a separate entry in the topology`;
+
+function expandPrefix(from: Address, hostBits: number): Address[] | string | null {
+  if (!Number.isInteger(hostBits) || hostBits < 0 || hostBits > 8) return RANGE_SIZE_REASON;
+  return addressToBigInt(from) % BigInt(1 << hostBits) === 0n ? expandRange(from, 1 << hostBits) : null;
+}
 
 function expandRange(from: Address, count: number): Address[] {
   const start = addressToBigInt(from);

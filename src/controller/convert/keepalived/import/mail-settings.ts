@@ -1,7 +1,9 @@
 /** Converts the mail settings of `global_defs` to `alerts.smtp`. */
+
 import { type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax, getBlockStatements, isOn } from './block-reader.ts';
+import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { readSwitch, toSwitch } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export const MAIL_KEYWORDS: readonly string[] = [
@@ -32,6 +34,7 @@ export function buildAlertsSection(
       notes.add('harmless', unused.at, formatStatement(unused), 'keepalived sends no mail with this configuration');
     return [];
   }
+  reportUnwantedMail(settings, statements, notes);
   const { at } = server;
   const [, host = '', port = '25'] = server.words;
   const sender = from?.words[1] ?? 'root';
@@ -45,6 +48,12 @@ export function buildAlertsSection(
   return [entry('alerts', map(entry('smtp', smtp, at)), at)];
 }
 
+/** Only validates the switches of `global_defs`. `buildAlertsSection` applies them. */
+export function createMailSwitchHandlers(notes: ImportNotes): KeywordHandlers {
+  const validate = (statement: Statement): void => void readSwitch(statement, notes);
+  return { smtp_alert: validate, smtp_alert_vrrp: validate, smtp_alert_checker: validate, no_email_faults: () => {} };
+}
+
 /** An address without a domain names a local user of the mail server. */
 function toMailbox(text: string): string {
   return /^[\w.-]+$/.test(text) ? `${text}@localhost` : escapeSecretSyntax(text);
@@ -52,9 +61,16 @@ function toMailbox(text: string): string {
 
 /** Whether `global_defs` turns on mail about all instances and sync groups. */
 export function isVrrpMailDefault(settings: readonly Statement[]): boolean {
-  const findLast = (keyword: string) => settings.findLast(({ words }) => words[0] === keyword);
-  const setting = findLast('smtp_alert_vrrp') ?? findLast('smtp_alert');
-  return setting !== undefined && isOn(setting);
+  return isOn(findSwitch(settings, 'smtp_alert_vrrp') ?? findSwitch(settings, 'smtp_alert'), false);
+}
+
+/** Returns the last statement with the keyword that has a valid argument. */
+function findSwitch(statements: readonly Statement[], keyword: string): Statement | undefined {
+  return statements.findLast((statement) => statement.words[0] === keyword && toSwitch(statement) !== undefined);
+}
+
+function isOn(setting: Statement | undefined, fallback: boolean): boolean {
+  return (setting && toSwitch(setting)) ?? fallback;
 }
 
 /** Returns `alert: false` for an instance or a sync group about which keepalived sends no mail. */
@@ -62,8 +78,7 @@ export function buildAlertEntry(
   block: Statement,
   { sections, mailsAboutVrrp }: { readonly sections: readonly Entry[]; readonly mailsAboutVrrp: boolean },
 ): Entry[] {
-  const own = getBlockStatements(block).findLast(({ words }) => words[0] === 'smtp_alert');
-  const isAlerting = own === undefined ? mailsAboutVrrp : isOn(own);
+  const isAlerting = isOn(findSwitch(getBlockStatements(block), 'smtp_alert'), mailsAboutVrrp);
   return isAlerting || !sections.some(({ key }) => key === 'alerts') ? [] : [entry('alert', false, block.at)];
 }
 
@@ -71,17 +86,55 @@ function toTextEntry(key: string, statement: Statement | undefined): Entry | nul
   return statement === undefined ? null : entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
 }
 
-/** keepalived sends mail about VRRP only with `smtp_alert`. It sends mail about realservers by default. */
-function sendsMail(settings: readonly Statement[], statements: readonly Statement[]): boolean {
-  const isCheckerMailOff = settings.some((setting) => {
-    const [keyword = ''] = setting.words;
-    return keyword === 'no_checker_emails' || (/^smtp_alert(_checker)?$/.test(keyword) && !isOn(setting));
-  });
-  const hasServices = statements.some(({ words }) => words[0] === 'virtual_server');
-  return (hasServices && !isCheckerMailOff) || statements.some(enablesAlerts);
+function selectBlocks(statements: readonly Statement[], ...keywords: readonly string[]): Statement[] {
+  return statements.filter(({ words }) => keywords.includes(words[0] ?? ''));
 }
 
-function enablesAlerts(statement: Statement): boolean {
-  const isAlertKeyword = statement.words[0]?.startsWith('smtp_alert') ?? false;
-  return (isAlertKeyword && isOn(statement)) || getBlockStatements(statement).some(enablesAlerts);
+/** Returns for each block the statement that turns its mail on or off, or undefined if the default applies. */
+function listCheckerSwitches(settings: readonly Statement[], blocks: readonly Statement[]): (Statement | undefined)[] {
+  const global = findSwitch(settings, 'smtp_alert_checker') ?? findSwitch(settings, 'smtp_alert');
+  return blocks.map((block) => findSwitch(getBlockStatements(block), 'smtp_alert') ?? global);
+}
+
+function listRealserverSwitches(
+  settings: readonly Statement[],
+  statements: readonly Statement[],
+): (Statement | undefined)[] {
+  const servers = selectBlocks(selectBlocks(statements, 'virtual_server').flatMap(getBlockStatements), 'real_server');
+  return listCheckerSwitches(settings, servers);
+}
+
+function sendsVrrpMail(settings: readonly Statement[], statements: readonly Statement[]): boolean {
+  const isDefault = isVrrpMailDefault(settings);
+  return selectBlocks(statements, 'vrrp_instance', 'vrrp_sync_group').some((block) =>
+    isOn(findSwitch(getBlockStatements(block), 'smtp_alert'), isDefault),
+  );
+}
+
+/** keepalived sends mail about realservers by default, and other mail only with `smtp_alert`. */
+function sendsMail(settings: readonly Statement[], statements: readonly Statement[]): boolean {
+  return (
+    sendsVrrpMail(settings, statements) ||
+    listRealserverSwitches(settings, statements).some((setting) => isOn(setting, true)) ||
+    listCheckerSwitches(settings, selectBlocks(statements, 'virtual_server')).some((setting) => isOn(setting, false))
+  );
+}
+
+/** The topology can turn off alerts only for a whole instance or sync group. */
+function reportUnwantedMail(
+  settings: readonly Statement[],
+  statements: readonly Statement[],
+  notes: ImportNotes,
+): void {
+  const report = (setting: Statement, subject: string): void =>
+    notes.add(
+      'lost',
+      setting.at,
+      formatStatement(setting),
+      `lvsctl also sends mail about ${subject}; filter it in the mail system`,
+    );
+  for (const setting of new Set(listRealserverSwitches(settings, statements)))
+    if (setting !== undefined && !isOn(setting, true)) report(setting, 'realservers');
+  if (sendsVrrpMail(settings, statements))
+    for (const setting of selectBlocks(settings, 'no_email_faults')) report(setting, 'the FAULT state');
 }

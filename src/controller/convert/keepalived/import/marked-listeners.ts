@@ -3,7 +3,7 @@ import { type Address, formatEndpoint, parseAddress } from '../../../../model/ad
 import type { MarkRule } from '../../../host/facts/mark-rules.ts';
 import type { NatCondition } from '../../../host/facts/nat-rule.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { KeepalivedService } from './virtual-server-block.ts';
+import type { KeepalivedService } from './keepalived-service.ts';
 
 export function addMarkedListeners(
   service: KeepalivedService,

@@ -79,11 +79,11 @@ export function inferSourceAddresses(directors: readonly ImportedDirector[]): Im
   }));
 }
 
-/** Returns an unused name made of letters, digits, `_` and `-`, and adds it to `taken`. */
+/** Returns an unused name that is valid in a topology, and adds it to `taken`. */
 export function claimUniqueName(preferredName: string, fallback: string, taken: Set<string>): string {
   const clean =
     preferredName
-      .replaceAll(/[^A-Za-z0-9_-]/g, '-')
+      .replaceAll(/[^A-Za-z0-9._-]/g, '-')
       .replace(/^[^A-Za-z0-9]+/, '')
       .slice(0, 56) || fallback;
   for (let count = 1; ; count++) {

@@ -2,9 +2,9 @@
 
 import { type Address, commonPrefixLength, getFamily, isLinkLocal } from '../../../../model/address.ts';
 import type { ImportNotes } from './import-notes.ts';
+import type { KeepalivedService } from './keepalived-service.ts';
 import { listListenAddresses } from './listen-addresses.ts';
 import type { ImportedDirector } from './merge-directors.ts';
-import type { KeepalivedService } from './virtual-server-block.ts';
 
 /**
  * The minimum number of leading bits that a gateway address must have in common with the realserver's address. A

@@ -1,6 +1,6 @@
 /** Collects the notify commands of a VRRP instance, a sync group or a service. */
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import type { KeywordHandlers } from './block-reader.ts';
+import { escapeSecretSyntax, type KeywordHandlers } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, ROOT_OWNER, switchToOwner } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
@@ -60,17 +60,33 @@ export class NotifyCommands {
 
 const REPEATED_REASON = 'the keyword is repeated; keepalived also uses only the first command';
 
-const KEYS: Readonly<Record<string, string>> = {
+/** Maps each keyword to its key in `notify`. */
+export const NOTIFY_KEYS: Readonly<Record<string, string>> = {
   notify_master: 'master',
   notify_backup: 'backup',
   notify_fault: 'fault',
   notify_stop: 'stop',
   notify: 'any',
+  notify_master_rx_lower_pri: 'lower_priority',
 };
 
 /** Returns the handlers for the notify keywords of a `vrrp_instance` or a `vrrp_sync_group`. */
 export function createNotifyHandlers(commands: NotifyCommands): KeywordHandlers {
   return Object.fromEntries(
-    Object.entries(KEYS).map(([keyword, key]) => [keyword, (statement: Statement) => commands.add(key, statement)]),
+    Object.entries(NOTIFY_KEYS).map(([keyword, key]) => [
+      keyword,
+      (statement: Statement) => commands.add(key, statement),
+    ]),
   );
+}
+
+/** Adds `notify.name` if the `any` command would otherwise get another name than it gets from keepalived. */
+export function keepNotifyName(entries: readonly Entry[], before: string, after: string): Entry[] {
+  return entries.map((found) => {
+    const { key, draft, at } = found;
+    if (before === after || key !== 'notify' || draft.kind !== 'map') return found;
+    const index = draft.entries.findIndex((command) => command.key === 'any');
+    const name = entry('name', escapeSecretSyntax(before), at);
+    return index === -1 ? found : { ...found, draft: map(...draft.entries.toSpliced(index + 1, 0, name)) };
+  });
 }

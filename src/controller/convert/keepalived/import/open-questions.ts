@@ -8,6 +8,7 @@ import type { Problem } from '../../../../model/config/validation-problem.ts';
 import { type Draft, type Entry, findItemsOnPath, type Item, replaceEntries } from '../../editable-yaml-tree.ts';
 import { formatYaml } from '../../format-yaml.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { askOnce } from './repeated-questions.ts';
 
 export interface ImportedTopology {
   readonly text: string;
@@ -30,8 +31,8 @@ export function markOpenQuestions(draft: Draft, notes: ImportNotes): ImportedTop
     const target = items.findLast((item) => 'key' in item);
     if (comment !== null) comments.set(target, (comments.get(target) ?? new Set<string>()).add(comment));
   }
-  const text =
-    HEADER + formatYaml(replaceEntries(draft, (found) => appendComments(found, [...(comments.get(found) ?? [])])));
+  const commented = replaceEntries(draft, (found) => appendComments(found, [...(comments.get(found) ?? [])]));
+  const text = HEADER + formatYaml(askOnce(commented));
   return isValid ? { text, config: loaded.config, warnings: loaded.warnings } : { text, config: null, warnings: [] };
 }
 

@@ -1,24 +1,30 @@
-/** Converts a `real_server … { … }` block of a virtual_server. */
-import { type Address, parseAddress } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
-import { getBlockStatements, isOn, type KeywordHandlers, parseInteger, readBlock } from './block-reader.ts';
+/** Reads the `real_server … { … }` blocks of a virtual_server. */
+import { type Address, type Family, getFamily } from '../../../../model/address.ts';
+import { type Draft, type Entry, entry } from '../../editable-yaml-tree.ts';
+import { getBlockStatements, type KeywordHandlers, readBlock, toAddress } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './check-timing.ts';
 import { CHECKERS, parseChecker } from './checker-block.ts';
+import { type Forwarding, parseForwarding } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { INT_MAX, type NumberRule, readInteger, readSwitch, reportIgnored, toPort, UINT_MAX } from './numbers.ts';
 import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
 
-export interface KeepalivedDestination {
-  readonly at: Origin;
+export interface RealServer {
+  readonly statement: Statement;
   readonly address: Address;
-  /** The port, weight and thresholds of the realserver in this service. */
-  readonly parts: readonly Entry[];
+  /** The port in the statement, or 0. */
+  readonly port: number;
+  readonly forwarding: Forwarding;
+  readonly weight: number;
+  readonly thresholds: readonly Entry[];
+  /** The checks. Each states its port, if it has one. */
   readonly checks: readonly Draft[];
-  /** The settings that the topology has only for a whole service. */
   readonly policy: RealServerPolicy;
 }
 
+/** The settings that the topology has only for a whole service. */
 export interface RealServerPolicy {
   /** Whether the realserver is down until its first check passes (`alpha`). */
   readonly startsDown: boolean;
@@ -28,117 +34,162 @@ export interface RealServerPolicy {
   readonly notifyDown: Statement | null;
 }
 
+/** A block, with the settings that the virtual_server has above it. */
+export interface ServerStatement {
+  readonly statement: Statement;
+  readonly forwarding: Forwarding | null;
+  readonly timing: Timing;
+}
+
 /** The settings that a real_server inherits from its virtual_server. */
-export interface ParentService {
+interface ParentService {
   readonly timing: Timing;
   readonly virtualhost: Entry | null;
-  readonly mode: string;
+  readonly forwarding: Forwarding;
+  readonly family: Family | null;
   readonly weight: number;
   readonly startsDown: boolean;
   readonly quiesces: boolean;
   readonly scriptUser: Entry;
-  /** All real_server blocks of the virtual_server. */
-  readonly servers: readonly Statement[];
 }
 
 interface ServerState {
   timing: Timing;
   virtualhost: Entry | null;
+  forwarding: Forwarding | null;
   weight: number;
   policy: RealServerPolicy;
-  readonly thresholds: Entry[];
-  readonly checkers: Statement[];
+  readonly thresholds: { upper: number; lower: number };
+  readonly checkers: { readonly statement: Statement; readonly timeoutAbove: Entry | undefined }[];
 }
 
-export function parseRealServer(
-  server: Statement,
+export const SUPPORTED_WEIGHTS = [0, 65_535] as const;
+const THRESHOLD: NumberRule = { range: [0, UINT_MAX], supported: [0, INT_MAX] };
+
+/** Returns the realservers that keepalived keeps. */
+export function parseRealServers(
+  all: readonly ServerStatement[],
   service: ParentService,
-  servicePort: number | null,
   notes: ImportNotes,
-): KeepalivedDestination | undefined {
-  const { at, words } = server;
-  const address = parseAddress(words[1] ?? '');
-  if (address === undefined) {
-    notes.add('lost', at, formatStatement(server), 'expected an IP address');
-    return undefined;
+): RealServer[] {
+  const kept = new Map<string, RealServer>();
+  let { family } = service;
+  for (const given of all) {
+    const { statement } = given;
+    const [address, port] = [toAddress(statement.words[1]), toPort(statement.words[2])];
+    if (address === undefined || port === undefined) {
+      notes.add('lost', statement.at, formatStatement(statement), 'expected an IP address and a port');
+      continue;
+    }
+    const state = readServerBlock(given, service, notes);
+    const isTunnelled = state.forwarding?.mode === 'tun';
+    if (!isTunnelled) family ??= getFamily(address);
+    if (!isTunnelled && family !== getFamily(address))
+      notes.add('lost', statement.at, formatStatement(statement), OTHER_FAMILY_REASON);
+    else if (kept.has(`${address} ${port}`))
+      reportIgnored(statement, 'an earlier real_server has this address and port', notes);
+    else
+      kept.set(`${address} ${port}`, {
+        statement,
+        address,
+        port,
+        ...buildSettings(statement, port, state, service, notes),
+      });
   }
-  const serverPort = (words[2] === undefined ? null : parseInteger(server, notes, 2)) || null;
-  // Only NAT can forward to a different port. DR and TUN cannot (see ipvs_cmd in keepalived's source).
-  // A realserver with several ports needs the port in each of its entries.
-  const isRepeated = service.servers.some((other) => other !== server && other.words[1] === words[1]);
-  const translatesPort = service.mode === 'nat' && serverPort !== null && (serverPort !== servicePort || isRepeated);
-  if (service.mode !== 'nat') reportIgnoredPort(server, serverPort, servicePort, notes);
-  const { timing, virtualhost, weight, policy, thresholds, checkers } = readServerBlock(server, service, notes);
-  if (policy.notifyUp !== null && !policy.startsDown)
-    notes.add(
-      'decide',
-      policy.notifyUp.at,
-      'notify_up',
-      'lvsctl also runs this command for the first successful check after a boot',
-    );
-  const ownPort = (service.mode === 'nat' ? serverPort : null) ?? (servicePort || null);
-  const inherited = {
-    timing,
-    serviceTiming: service.timing,
-    virtualhost,
-    scriptUser: service.scriptUser,
-    port: serverPort ?? servicePort,
-    ownPort,
-  };
-  const parts = [
-    ...(translatesPort ? [entry('port', serverPort, at)] : []),
-    ...(weight === 1 ? [] : [entry('weight', weight, at)]),
-    ...thresholds,
-  ];
-  const checks = checkers.flatMap((checker) => parseChecker(checker, inherited, notes));
-  return { at, address, parts, checks, policy };
+  return [...kept.values()];
 }
 
-function reportIgnoredPort(
+function buildSettings(
   server: Statement,
-  port: number | null,
-  servicePort: number | null,
+  port: number,
+  state: ServerState,
+  service: ParentService,
   notes: ImportNotes,
-): void {
-  if (port === null || !servicePort || port === servicePort) return;
-  const reason = `only NAT can change the port, so clients reach port ${servicePort}, as with keepalived`;
-  notes.add('decide', server.at, formatStatement(server), reason);
+): Omit<RealServer, 'statement' | 'address' | 'port'> {
+  const { timing, virtualhost, weight, policy } = state;
+  if (policy.notifyUp !== null && !policy.startsDown)
+    notes.add('decide', policy.notifyUp.at, 'notify_up', NOTIFY_UP_REASON);
+  const inherited = { timing, serviceTiming: service.timing, virtualhost, scriptUser: service.scriptUser, port };
+  const checks = state.checkers.flatMap(({ statement, timeoutAbove }) =>
+    parseChecker(statement, { ...inherited, timeoutAbove }, notes),
+  );
+  const [, second] = checks
+    .flatMap((check) => (check.kind === 'map' ? check.entries : []))
+    .filter(({ key }) => key === 'sets_weight');
+  if (second?.at != null) notes.add('lost', second.at, 'misc_dynamic', SEVERAL_WEIGHTS_REASON);
+  const thresholds = buildThresholds(server, state, notes);
+  return { forwarding: state.forwarding ?? service.forwarding, weight, thresholds, checks, policy };
 }
 
-const OTHER_METHOD_REASON = 'all realservers of a service use the same `mode`';
+const OTHER_FAMILY_REASON = 'keepalived also skips this realserver, because the service has the other address family';
+const NOTIFY_UP_REASON = 'lvsctl also runs this command for the first successful check after a boot';
 
-function readServerBlock(server: Statement, service: ParentService, notes: ImportNotes): ServerState {
-  const { timing, virtualhost, weight, startsDown, quiesces } = service;
+const SEVERAL_WEIGHTS_REASON =
+  'keepalived adds up the weight changes of several checks, but lvsctl uses the lowest weight; combine the scripts into one';
+
+function buildThresholds(
+  server: Statement,
+  { thresholds: { upper, lower } }: ServerState,
+  notes: ImportNotes,
+): Entry[] {
+  const isValid = lower === 0 || lower < upper;
+  // ip_vs_add_dest rejects a lower threshold above the upper one.
+  const cause =
+    lower > upper
+      ? 'the kernel rejects this realserver, because its lthreshold is above uthreshold'
+      : 'lvsctl needs an lthreshold below uthreshold';
+  if (!isValid)
+    notes.add('lost', server.at, `lthreshold ${lower}`, `${cause}; the topology has no \`lower_threshold\``);
+  return [
+    ...(upper > 0 ? [entry('upper_threshold', upper, server.at)] : []),
+    ...(lower > 0 && isValid ? [entry('lower_threshold', lower, server.at)] : []),
+  ];
+}
+
+function readServerBlock(server: ServerStatement, service: ParentService, notes: ImportNotes): ServerState {
+  const { virtualhost, weight, startsDown, quiesces } = service;
   const policy = { startsDown, quiesces, notifyUp: null, notifyDown: null };
-  const state: ServerState = { timing, virtualhost, weight, policy, thresholds: [], checkers: [] };
-  const setPolicy = (change: Partial<RealServerPolicy>): void => {
-    state.policy = { ...state.policy, ...change };
+  const thresholds = { upper: 0, lower: 0 };
+  const state: ServerState = {
+    timing: {},
+    virtualhost,
+    forwarding: server.forwarding,
+    weight,
+    policy,
+    thresholds,
+    checkers: [],
   };
-  const addThreshold = (key: string) => (statement: Statement) => {
-    const limit = parseInteger(statement, notes);
-    if (limit !== undefined) state.thresholds.push(entry(key, limit, statement.at));
+  const setSwitch = (key: 'startsDown' | 'quiesces') => (line: Statement) => {
+    state.policy = { ...state.policy, [key]: readSwitch(line, notes) ?? state.policy[key] };
   };
-  const addChecker = (statement: Statement): void => void state.checkers.push(statement);
+  const setCommand = (key: 'notifyUp' | 'notifyDown') => (line: Statement) => {
+    if (state.policy[key] === null) state.policy = { ...state.policy, [key]: line };
+    else reportIgnored(line, 'it uses only the first command', notes);
+  };
+  const setThreshold = (key: 'upper' | 'lower') => (line: Statement) => {
+    thresholds[key] = readInteger(line, THRESHOLD, notes) ?? thresholds[key];
+  };
+  const addChecker = (statement: Statement): void =>
+    void state.checkers.push({ statement, timeoutAbove: state.timing.timeout ?? server.timing.timeout });
   const handlers: KeywordHandlers = {
     ...createTimingHandlers(state, 'server', notes),
     ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, addChecker])),
-    weight: (statement) => {
-      state.weight = parseInteger(statement, notes) ?? state.weight;
+    weight: (line) => {
+      state.weight = readInteger(line, { range: [0, INT_MAX], supported: SUPPORTED_WEIGHTS }, notes) ?? state.weight;
     },
-    lvs_method: (statement) => {
-      if (statement.words.length > 2 || statement.words[1] !== service.mode.toUpperCase())
-        notes.add('lost', statement.at, formatStatement(statement), OTHER_METHOD_REASON);
+    lvs_method: (line) => {
+      state.forwarding = parseForwarding(line, state.forwarding, notes);
     },
-    uthreshold: addThreshold('upper_threshold'),
-    lthreshold: addThreshold('lower_threshold'),
-    virtualhost: (statement) => {
-      state.virtualhost = parseVirtualHost(statement);
+    uthreshold: setThreshold('upper'),
+    lthreshold: setThreshold('lower'),
+    virtualhost: (line) => {
+      state.virtualhost = parseVirtualHost(line);
     },
-    notify_up: (statement) => setPolicy({ notifyUp: statement }),
-    notify_down: (statement) => setPolicy({ notifyDown: statement }),
-    alpha: (statement) => setPolicy({ startsDown: isOn(statement) }),
-    inhibit_on_failure: (statement) => setPolicy({ quiesces: isOn(statement) }),
+    notify_up: setCommand('notifyUp'),
+    notify_down: setCommand('notifyDown'),
+    alpha: setSwitch('startsDown'),
+    inhibit_on_failure: setSwitch('quiesces'),
   };
-  readBlock(getBlockStatements(server), handlers, SKIPPED_IN_REAL_SERVER, notes);
-  return state;
+  readBlock(getBlockStatements(server.statement), handlers, SKIPPED_IN_REAL_SERVER, notes);
+  return { ...state, timing: { ...service.timing, ...state.timing } };
 }

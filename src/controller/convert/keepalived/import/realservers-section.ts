@@ -34,18 +34,19 @@ export function buildRealserversSection(
   const buildEntry = ([address, name]: readonly [Address, string]): Entry => {
     const gateway = gateways.get(address);
     const isLoopback = /^(127\.|::1$)/.test(address);
-    const isOtherAddress = isLoopback || (owners.has(address) && !known.has(address));
+    const isDirector = directors.some((director) => director.name === name);
+    const isOtherAddress = !isDirector && (isLoopback || (owners.has(address) && !known.has(address)));
     const questions = [
-      ...(known.has(address) ? [] : [`DECIDE: choose a name for ${address}.`]),
       ...(isOtherAddress ? ['This is another address of a director, so lvsctl must not log in to it.'] : []),
-      ...(gateway === undefined ? [] : [formatGatewayQuestion(name, gateway)]),
+      ...(known.has(address) ? [] : [NAME_QUESTION]),
+      ...askAboutGateway(gateway),
     ];
     const settings = map(
       entry('rip', address),
       gateway === undefined ? null : entry('gateway', gateway),
       isOtherAddress ? entry('managed', false) : null,
     );
-    return entry(name, settings, null, questions.length === 0 ? null : questions.join('\n'));
+    return entry(name, settings, null, questions.join('\n') || null);
   };
   return { names, section: map(...[...names].map(buildEntry)) };
 }
@@ -65,10 +66,14 @@ function mapDirectorAddresses(
   return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
 }
 
-function formatGatewayQuestion(name: string, gateway: Address | 'external'): string {
-  return gateway === 'external'
-    ? `DECIDE: ${name} must send its NAT replies through the MASTER. To let lvsctl set that route, enter a VIP as \`gateway\`.`
-    : `DECIDE: check that ${gateway} is the gateway of ${name}.`;
+const NAME_QUESTION = 'DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.';
+const GATEWAY_QUESTION = 'DECIDE: check that each address under `gateway` is the gateway of its realserver.';
+const EXTERNAL_GATEWAY_QUESTION =
+  'DECIDE: NAT replies must pass the MASTER. To let lvsctl set that route, replace each `external` with a VIP.';
+
+function askAboutGateway(gateway: Address | 'external' | undefined): string[] {
+  if (gateway === undefined) return [];
+  return [gateway === 'external' ? EXTERNAL_GATEWAY_QUESTION : GATEWAY_QUESTION];
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Converts the settings that keepalived has for each realserver, but the topology only for a whole service. */
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
+import type { KeepalivedDestination } from './destinations.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { NotifyCommands } from './notify-commands.ts';
-import type { KeepalivedDestination } from './real-server-block.ts';
 
 /** Builds the entries that say how a service reacts to its checks. lvsctl's defaults differ from keepalived's. */
 export function buildFailurePolicy(

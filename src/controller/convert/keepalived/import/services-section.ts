@@ -2,9 +2,9 @@
 import { getFamily } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, value, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
+import type { KeepalivedService } from './keepalived-service.ts';
 import { claimUniqueName, type ImportedDirector, type RealserverNames } from './merge-directors.ts';
 import { mergeEntries } from './merge-entries.ts';
-import type { KeepalivedService } from './virtual-server-block.ts';
 
 const FIRST_KEYS = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
 

@@ -19,9 +19,6 @@ const API_KEYWORDS = `snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keep
   enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_dbus dbus_service_name dbus_no_interface_name
   snmp_vs_stats_update_interval snmp_rs_stats_update_interval`;
 
-const ALERT_KEYWORDS = `smtp_alert smtp_alert_vrrp smtp_alert_checker no_email_faults
-  no_checker_emails`;
-
 const FIREWALL_KEYWORDS = 'vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex';
 
 const FIFO_KEYWORDS = `notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo
@@ -32,7 +29,7 @@ export const SKIPPED_IN_GLOBAL_DEFS: SkippedKeywords = {
   ...skipAll('lost', 'run the script from a systemd unit instead', 'startup_script shutdown_script'),
   ...skipAll('lost', 'set `start_after.link_up` in the instances instead', 'vrrp_startup_delay vrrp_delay_after_boot'),
   ...skipAll('decide', 'lvsctl has no SNMP or D-Bus; the agent has Prometheus metrics and a socket', API_KEYWORDS),
-  ...skipAll('harmless', 'lvsctl sends an alert for every change if `alerts` is set', ALERT_KEYWORDS),
+  no_checker_emails: ['harmless', 'lvsctl sends no mail about a check unless the state of its realserver changes'],
   ...skipAll('harmless', 'lvsctl always accepts packets addressed to a VIP', FIREWALL_KEYWORDS),
   ...skipAll('lost', 'use `notify.any` or the event stream (GET /v1/events?follow) instead', FIFO_KEYWORDS),
   smtp_connect_timeout: ['harmless', '`alerts.smtp.timeout` limits the whole delivery of a mail'],

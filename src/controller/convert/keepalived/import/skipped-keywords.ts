@@ -26,10 +26,6 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   smtp_alert: ['harmless', 'an instance sends alerts unless it has `alert: false`'],
   debug: ['harmless', 'lvs-agent has its own log'],
   no_accept: ['lost', 'lvsctl always accepts packets addressed to a VIP'],
-  lower_prio_no_advert: [
-    'lost',
-    'lvsctl always replies immediately to a lower-priority advertisement, as RFC 9568 requires',
-  ],
   higher_prio_send_advert: ['harmless', ALWAYS_ENABLED],
   unicast_ttl: ['lost', 'lvsctl always sends advertisements with TTL 255'],
   unicast_fault_no_peer: ['harmless', 'lvsctl takes the list of VRRP peers from the topology'],
@@ -41,7 +37,6 @@ export const SKIPPED_IN_INSTANCE: SkippedKeywords = {
   linkbeat_use_polling: ['harmless', 'lvs-agent receives link changes from the kernel and does not need to poll'],
   kernel_rx_buf_size: ['harmless', 'lvs-agent sets its socket buffer sizes automatically'],
   notify_priority_changes: ['lost', 'priority changes are logged as events and run no `notify` command'],
-  notify_master_rx_lower_pri: ['lost', 'lvsctl runs no command for this event; it is logged to the journal'],
   notify_deleted: ['lost', 'use notify_stop (`notify.stop`) instead'],
   track_src_ip: ['harmless', 'lvsctl checks the source address before it applies changes'],
 };
@@ -52,16 +47,11 @@ export const FORK_REASON =
 export const SKIPPED_IN_VIRTUAL_SERVER: SkippedKeywords = {
   ...skipAll('lost', FORK_REASON, FORK_KEYWORDS),
   ...skipAll('harmless', IGNORED_HERE, 'nat_mask nb_get_retry'),
-  sorry_server_inhibit: ['harmless', 'an inactive sorry server keeps weight 0 until its connections have ended'],
   hashed: ['harmless', 'the kernel always sets this flag'],
   persistence_engine: ['lost', 'lvsctl does not support persistence engines'],
-  ha_suspend: ['lost', 'a BACKUP also runs checks by default; the closest option is `only_when_master`'],
   smtp_alert: ['harmless', 'alerts are sent if `alerts` is configured'],
   snmp_name: ['harmless', 'lvsctl does not support SNMP; metrics use the names from the topology'],
-  ip_family: ['harmless', 'the address family is derived from the addresses'],
-  'flag-1': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
-  'flag-2': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
-  'flag-3': ['lost', 'use the name of the scheduler flag instead of its number, such as sh-port or sh-fallback'],
+  'flag-3': ['harmless', 'no scheduler of the kernel reads this flag'],
 };
 
 export const SKIPPED_IN_REAL_SERVER: SkippedKeywords = {

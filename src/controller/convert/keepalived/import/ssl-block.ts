@@ -2,8 +2,8 @@
 import { type Draft, type Entry, entry, type Item, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, getBlockStatements, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import type { KeepalivedService } from './keepalived-service.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
-import type { KeepalivedService } from './virtual-server-block.ts';
 
 const PASSWORD_VARIABLE = 'CHECK_KEY_PASSWORD';
 

@@ -1,10 +1,19 @@
 /** Converts keepalived's connection sync settings to the topology's `sync` section. */
+
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { type NumberRule, PORT, readInteger, reportIgnored } from './numbers.ts';
 import type { Statement } from './statement-parser.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
-const NUMERIC_OPTIONS: readonly string[] = ['id', 'maxlen', 'port', 'ttl'];
+const SYNC_ID: NumberRule = { range: [0, 255], isStrict: true };
+
+const NUMERIC_OPTIONS = new Map<string, NumberRule>([
+  ['id', SYNC_ID],
+  ['maxlen', { range: [1, 65_507], supported: [24, 65_507], isStrict: true }],
+  ['port', { ...PORT, isStrict: true }],
+  ['ttl', { range: [1, 255], isStrict: true }],
+]);
 
 /**
  * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`, or the older `lvs_sync_daemon_interface` of an
@@ -19,25 +28,34 @@ export function buildSyncSection(
   const statement = syncDaemon ?? owner?.syncInterface;
   if (statement == null) return [];
   const { words, at } = statement;
-  const parts = new Map([['interface', entry('interface', words[1] ?? '', at)]]);
-  const instanceName = words[2] === 'inst' ? words[3] : words[2];
+  const { instanceName, options } = parseOptions(statement, notes);
   const instance = syncDaemon === null ? owner : instances.find(({ name }) => name === instanceName);
-  if (instance !== undefined) parts.set('id', entry('id', instance.vrid, at));
-  // Older releases of keepalived took the ID as a third argument.
-  if (/^\d{1,3}$/.test(words[3] ?? '') && instance?.name === words[2])
-    parts.set('id', entry('id', Number(words[3]), at));
-  for (const option of parseOptions(statement, notes)) parts.set(option.key, option);
-  if (!parts.has('id')) parts.set('id', entry('id', 0, at));
-  return [entry('sync', map(...parts.values()), at)];
+  if (instanceName !== undefined && instance === undefined)
+    return reportIgnored(statement, `no vrrp_instance is named ${instanceName}; connection sync is off`, notes) ?? [];
+  const parts = new Map([['id', entry('id', instance?.vrid ?? 0, at)], ...options]);
+  return [entry('sync', map(entry('interface', words[1] ?? '', at), ...parts.values()), at)];
 }
 
-function parseOptions({ words, at }: Statement, notes: ImportNotes): Entry[] {
-  return words.flatMap((option, index) => {
-    const text = words[index + 1] ?? '';
-    if (option === 'group') return [entry(option, text, at)];
-    if (!NUMERIC_OPTIONS.includes(option)) return [];
-    if (/^\d{1,6}$/.test(text)) return [entry(option, Number(text), at)];
-    notes.add('lost', at, `${option} ${text}`, 'expected a number');
-    return [];
-  });
+function parseOptions(
+  statement: Statement,
+  notes: ImportNotes,
+): { readonly instanceName: string | undefined; readonly options: ReadonlyMap<string, Entry> } {
+  const { words, at } = statement;
+  const options = new Map<string, Entry>();
+  const put = (key: string, found: string | number | undefined): void => {
+    if (found !== undefined) options.set(key, entry(key, found, at));
+  };
+  let instanceName: string | undefined;
+  for (let index = 2; index < words.length; index++) {
+    const word = words[index] ?? '';
+    const rule = NUMERIC_OPTIONS.get(word);
+    if (rule !== undefined) put(word, readInteger(statement, rule, notes, ++index));
+    else if (word === 'group') put(word, words[++index]);
+    else if (word === 'inst') instanceName = [instanceName, words[++index]].find((name) => name !== undefined);
+    else if (index === 2) instanceName = word;
+    // Older releases of keepalived took the ID as a third argument.
+    else if (index === 3) put('id', readInteger(statement, SYNC_ID, notes, index));
+    else notes.add('decide', at, `lvs_sync_daemon ${word}`, 'keepalived also ignores this unknown option');
+  }
+  return { instanceName, options };
 }

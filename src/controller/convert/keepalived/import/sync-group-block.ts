@@ -1,8 +1,10 @@
 /** Converts a `vrrp_sync_group NAME { … }` block. */
+
 import type { Entry, Origin } from '../../editable-yaml-tree.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
+import { reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_SYNC_GROUP } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import { createTrackHandlers, type KeepalivedTracker, type TrackerDefinitions } from './track-blocks.ts';
@@ -35,14 +37,27 @@ export function parseSyncGroup(
   const handlers: KeywordHandlers = {
     // A line may list one or several members.
     group: (line) => {
-      members = members.concat(getBlockStatements(line).flatMap(({ words }) => words));
+      members = [...new Set(getBlockStatements(line).flatMap(({ words }) => words))];
     },
     sync_group_tracking_weight: allowWeights,
     global_tracking: allowWeights,
     ...createTrackHandlers(trackers, definitions, notes),
     ...createNotifyHandlers(commands),
   };
-  readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SYNC_GROUP, notes);
+  const lines = getBlockStatements(statement);
+  const [, second] = lines.filter(({ words }) => words[0] === 'group');
+  if (second !== undefined)
+    reportIgnored(
+      second,
+      'a second list of members ends the vrrp_sync_group; the lines after it have no effect',
+      notes,
+    );
+  readBlock(
+    second === undefined ? lines : lines.slice(0, lines.indexOf(second)),
+    handlers,
+    SKIPPED_IN_SYNC_GROUP,
+    notes,
+  );
   const { at, words } = statement;
   return { name: words[1] ?? '', at, members, trackers, allowsWeights, notify: commands.buildEntry() };
 }

@@ -5,8 +5,9 @@ import type { IpvsTable } from '../../ipvsadm/compare-tables.ts';
 import { formatListener, type IpvsDestination, type IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { DEFAULT_SCRIPT_USER } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { buildServices, formatListen, type KeepalivedService } from './keepalived-service.ts';
 import type { Statement } from './statement-parser.ts';
-import { formatListen, type KeepalivedService, parseVirtualServer } from './virtual-server-block.ts';
+import { parseVirtualServer } from './virtual-server-block.ts';
 
 export function importTableServices(
   { services, isComplete }: IpvsTable,
@@ -35,7 +36,8 @@ export function importTableServices(
       );
       if (!isComplete) notes.add('lost', at, what, INCOMPLETE_REASON);
       const context = { groups: new Map(), scriptUser: DEFAULT_SCRIPT_USER, table: [] };
-      return parseVirtualServer(toVirtualServer(service), context, notes);
+      const block = parseVirtualServer(toVirtualServer(service), context, notes);
+      return block === undefined ? [] : buildServices([block], new Set(), notes);
     });
 }
 

@@ -10,6 +10,7 @@ import { type ImportedDirector, mergeVirtualRouters, type RealserverNames } from
 import { type DirectorEntries, mergeEntries } from './merge-entries.ts';
 import { buildRealserversSection, inferOwnServiceAddress } from './realservers-section.ts';
 import { mergeServices } from './services-section.ts';
+import { VrrpSecrets } from './vrrp-secrets.ts';
 import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 
 /** The facts that keepalived.conf does not contain. */
@@ -28,8 +29,8 @@ export interface DraftOptions {
 
 const CLUSTER_COMMENT = 'DECIDE: choose a name for the cluster. It appears in managed files and locks.';
 const HOSTS_COMMENT =
-  'DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).';
-const REALSERVERS_COMMENT = `${HOSTS_COMMENT}\nNames are generated unless you pass --name ADDRESS=NAME. Set \`managed: false\` where lvsctl must not log in.`;
+  'DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).';
+const REALSERVERS_COMMENT = 'Set `managed: false` where lvsctl must not log in.';
 
 const NO_SYNC = entry(
   'sync',
@@ -59,12 +60,15 @@ export function buildDraft(directors: readonly ImportedDirector[], options: Draf
   const scripts = mergeScripts(directors, notes);
   const sections = directors.map(({ name, keepalived }) => ({ director: name, entries: keepalived.sections }));
   const isSynced = sections.some(({ entries }) => entries.some(({ key }) => key === 'sync'));
+  const { section: hosts, sources } = buildDirectorsSection(directors, routers, { addresses, logins }, notes);
   return map(
     entry('cluster', cluster ?? 'imported', null, cluster === null ? CLUSTER_COMMENT : null),
-    entry('directors', buildDirectorsSection(directors, routers, { addresses, logins }, notes), null, HOSTS_COMMENT),
+    entry('directors', hosts, null, HOSTS_COMMENT),
     names.size === 0 ? null : entry('realservers', realservers, null, REALSERVERS_COMMENT),
     scripts.length === 0 ? null : entry('scripts', map(...scripts)),
-    routers.length === 0 ? null : entry('vrrp', buildVrrpSection(routers, secrets, notes)),
+    routers.length === 0
+      ? null
+      : entry('vrrp', buildVrrpSection({ routers, sources, secrets: new VrrpSecrets(secrets, notes) }, notes)),
     ...buildSyncGroupsSection(directors, routers, notes),
     buildExternalVipsEntry(directors, notes),
     ...mergeEntries(shareAlerts(sections, notes), { section: null, name: 'global_defs' }, notes).map((section) =>

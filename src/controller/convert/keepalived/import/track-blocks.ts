@@ -1,13 +1,15 @@
 /** Converts the `track_interface`, `track_script` and `track_process` blocks of instances and sync groups. */
+
 import { type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
-import { convertScriptWeight } from '../script-weight.ts';
-import { getBlockStatements, type KeywordHandlers, parseInteger } from './block-reader.ts';
+import { convertScriptWeight, TRACKER_WEIGHTS } from '../script-weight.ts';
+import { getBlockStatements, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { clamp, readInteger, reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
-import type { KeepalivedProcess } from './track-process-block.ts';
+import { type KeepalivedProcess, TRACKER_WEIGHT } from './track-process-block.ts';
 import type { KeepalivedScript } from './vrrp-script-block.ts';
 
-export type ScriptsByName = ReadonlyMap<string, KeepalivedScript>;
+export type ScriptsByName = ReadonlyMap<string, KeepalivedScript | undefined>;
 
 /** The top-level blocks that a tracker can name. */
 export interface TrackerDefinitions {
@@ -33,12 +35,18 @@ export function createTrackHandlers(
   { scripts, processes }: TrackerDefinitions,
   notes: ImportNotes,
 ): KeywordHandlers {
+  const add = (line: Statement, tracker: KeepalivedTracker | undefined): void => {
+    if (tracker === undefined) return;
+    if (into.some((other) => isSameObject(other, tracker)))
+      reportIgnored(line, 'an earlier line tracks the same name', notes);
+    else into.push(tracker);
+  };
   const collect = (kind: KeepalivedTracker['kind']) => (statement: Statement) => {
-    for (const line of getBlockStatements(statement)) {
-      const tracker =
-        kind === 'processes' ? parseProcessTracker(line, processes, notes) : parseTracker(kind, line, scripts, notes);
-      if (tracker !== undefined) into.push(tracker);
-    }
+    for (const line of getBlockStatements(statement))
+      add(
+        line,
+        kind === 'processes' ? parseProcessTracker(line, processes, notes) : parseTracker(kind, line, scripts, notes),
+      );
   };
   return {
     track_interface: collect('interfaces'),
@@ -47,8 +55,15 @@ export function createTrackHandlers(
   };
 }
 
-/** A larger weight has the same effect, because a priority is between 1 and 254. */
-const MAX_WEIGHT = 253;
+function isSameObject(one: KeepalivedTracker, other: KeepalivedTracker): boolean {
+  return one.kind === other.kind && one.name === other.name;
+}
+
+function hasValidOptions(line: Statement, notes: ImportNotes): boolean {
+  const [, option, weight] = line.words;
+  if (option === undefined || (option === 'weight' && weight !== undefined)) return true;
+  return reportIgnored(line, 'it expects only `weight NUMBER` after the name; write one name per line', notes) ?? false;
+}
 
 /** Parses `NAME [weight NUMBER [reverse|noreverse]]`. */
 function parseProcessTracker(
@@ -59,17 +74,15 @@ function parseProcessTracker(
   const { at } = line;
   const [name = '', option, , direction] = line.words;
   const process = processes.get(name);
-  if (process === undefined || (option ?? 'weight') !== 'weight') {
-    const cause =
-      process === undefined
-        ? 'no earlier vrrp_track_process with a process has this name'
-        : `${option} is not an option`;
-    notes.add('harmless', at, formatStatement(line), `${cause}, so keepalived ignores this line too`);
+  if (process === undefined) {
+    const reason = 'no earlier vrrp_track_process with a process has this name, so keepalived ignores this line too';
+    notes.add('harmless', at, formatStatement(line), reason);
     return undefined;
   }
-  const given = (option === undefined ? undefined : parseInteger(line, notes, 2)) ?? process.weight;
+  if (!hasValidOptions(line, notes)) return undefined;
+  const given = (option === undefined ? undefined : readInteger(line, TRACKER_WEIGHT, notes, 2)) ?? process.weight;
   const isReversed = direction === 'reverse' || (process.isReversed && direction !== 'noreverse');
-  const weight = convertScriptWeight(Math.max(-MAX_WEIGHT, Math.min(MAX_WEIGHT, given)), isReversed);
+  const weight = convertScriptWeight(clamp(given, TRACKER_WEIGHTS), isReversed);
   const parts = [...process.parts, ...(isReversed ? [entry('reverse', true, at)] : [])];
   return { kind: 'processes', name, at, weight, hasOwnWeight: weight !== 0, parts };
 }
@@ -93,27 +106,23 @@ function parseTracker(
     );
     return undefined;
   }
-  const own = option === 'weight' ? parseInteger(line, notes, 2) : undefined;
-  const usualDirection = defaults.isReversed ? 'reverse' : 'noreverse';
-  if (option !== undefined && option !== 'weight')
-    notes.add('lost', at, formatStatement(line), 'expected `weight NUMBER` after the name; write one name per line');
-  else if (direction !== undefined && direction !== usualDirection)
+  if (!hasValidOptions(line, notes)) return undefined;
+  const own = option === undefined ? undefined : readInteger(line, TRACKER_WEIGHT, notes, 2);
+  if (direction === (defaults.isReversed ? 'noreverse' : 'reverse'))
     notes.add('lost', at, formatStatement(line), `lvsctl can reverse only a whole script, so ${direction} is ignored`);
-  const weight = convertScriptWeight(own ?? defaults.weight, defaults.isReversed);
+  const weight = convertScriptWeight(clamp(own ?? defaults.weight, TRACKER_WEIGHTS), defaults.isReversed);
   return { kind, name, at, weight, hasOwnWeight: own !== undefined };
 }
 
 /**
- * Applies keepalived's rule for a member of a sync group without `sync_group_tracking_weight` (vrrp.c): a tracked
- * interface loses its weight, and a script with a weight is not tracked. A process keeps its weight.
+ * Applies keepalived's rule for a member of a sync group without `sync_group_tracking_weight`: a script with a weight
+ * is not tracked. keepalived logs that it also ignores the weight of an interface, but still applies it (vrrp.c).
  */
 export function removeWeights(trackers: readonly KeepalivedTracker[], notes: ImportNotes): KeepalivedTracker[] {
-  return trackers.flatMap((tracker) => {
-    if (tracker.weight === 0 || tracker.kind === 'processes') return [tracker];
-    const ignored = tracker.kind === 'scripts' ? 'a script with a weight' : 'the weight of an interface';
-    notes.add('harmless', tracker.at, tracker.name, `keepalived also ignores ${ignored} in a member of a sync group`);
-    return tracker.kind === 'scripts' ? [] : [{ ...tracker, weight: 0, hasOwnWeight: false }];
-  });
+  const ignored = trackers.filter(({ weight, kind }) => weight !== 0 && kind === 'scripts');
+  for (const { at, name } of ignored)
+    notes.add('harmless', at, name, 'keepalived also ignores a script with a weight in a member of a sync group');
+  return trackers.filter((tracker) => !ignored.includes(tracker));
 }
 
 /** keepalived does not track interfaces and scripts with a weight on the address owner, whose priority is fixed. */
@@ -124,10 +133,18 @@ export function removeOwnerWeights(trackers: readonly KeepalivedTracker[], notes
   return trackers.filter((tracker) => !ignored.includes(tracker));
 }
 
-/** Builds the `track` entry of an instance. Of two trackers with the same name, the first is used. */
+/** Adds the trackers of the sync group. They replace the instance's own tracker, unless that has weight 0 (vrrp.c). */
+export function mergeGroupTrackers(
+  own: readonly KeepalivedTracker[],
+  group: readonly KeepalivedTracker[],
+): KeepalivedTracker[] {
+  const kept = own.filter((tracker) => tracker.weight === 0 || !group.some((other) => isSameObject(other, tracker)));
+  return [...kept, ...group.filter((tracker) => !kept.some((other) => isSameObject(other, tracker)))];
+}
+
 export function buildTrackEntry(trackers: readonly KeepalivedTracker[]): Entry[] {
   const kinds = [...Map.groupBy(trackers, ({ kind }) => kind)].map(([kind, all]) => {
-    const items = all.filter((tracker) => tracker === all.find(({ name }) => name === tracker.name)).map(toItem);
+    const items = all.map(toItem);
     return entry(kind, { kind: 'list', items }, items[0]?.at ?? null);
   });
   return kinds.length === 0 ? [] : [entry('track', map(...kinds), kinds[0]?.at ?? null)];

@@ -1,15 +1,15 @@
 /** Converts a `vrrp_track_process NAME { … }` block (vrrp_parser.c and track_process.c in keepalived). */
+
 import { type Entry, entry, values } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
   formatDuration,
   getBlockStatements,
   type KeywordHandlers,
-  parseInteger,
-  parseSecondsAsMs,
   readBlock,
 } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { type NumberRule, readInteger, readSeconds, reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedProcess {
@@ -31,6 +31,8 @@ interface ProcessState {
   terminateDelayMs: number;
   forkDelayMs: number;
 }
+
+export const TRACKER_WEIGHT: NumberRule = { range: [-254, 254] };
 
 const MATCHES = new Map([
   [undefined, 'exact'],
@@ -66,7 +68,7 @@ function createHandlers(state: ProcessState, notes: ImportNotes): KeywordHandler
   const setDelays =
     (...keys: readonly ('terminateDelayMs' | 'forkDelayMs')[]) =>
     (line: Statement) => {
-      const ms = parseSecondsAsMs(line, notes);
+      const ms = readSeconds(line, { range: [1e-6, 3600] }, notes);
       for (const key of keys) state[key] = ms ?? state[key];
     };
   return {
@@ -82,14 +84,21 @@ function createHandlers(state: ProcessState, notes: ImportNotes): KeywordHandler
       state.isFullCommand = true;
     },
     weight: (line) => {
-      state.weight = parseInteger(line, notes) ?? 0;
-      state.isReversed = line.words[2] === 'reverse';
+      if (state.weight !== 0) return reportIgnored(line, 'it uses only the first weight', notes);
+      const weight = readInteger(line, TRACKER_WEIGHT, notes);
+      state.weight = weight ?? 0;
+      state.isReversed ||= weight !== undefined && line.words[2] === 'reverse';
     },
     quorum: (line) => {
-      state.quorum = parseInteger(line, notes);
+      const quorum = readInteger(line, { range: [1, 65_535] }, notes) ?? state.quorum;
+      if ((quorum ?? 0) > (state.quorumMax ?? 65_535)) reportIgnored(line, 'it is above quorum_max', notes);
+      else state.quorum = quorum;
     },
     quorum_max: (line) => {
-      state.quorumMax = parseInteger(line, notes);
+      const max = readInteger(line, { range: [0, 65_535] }, notes);
+      if (max === undefined) return;
+      if (Math.max(max, 1) < (state.quorum ?? 1)) return reportIgnored(line, 'it is below quorum', notes);
+      state.quorumMax = max;
     },
     delay: setDelays('terminateDelayMs', 'forkDelayMs'),
     terminate_delay: setDelays('terminateDelayMs'),

@@ -1,8 +1,9 @@
 /** Converts the payload and the reply conditions of a `UDP_CHECK` (check_udp.c). */
+
 import { MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
-import { parseInteger } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { type NumberRule, readInteger } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export const UDP_KEYWORDS = ['payload', 'require_reply', 'min_reply_length', 'max_reply_length'] as const;
@@ -13,6 +14,7 @@ export type UdpStatements = Partial<Record<(typeof UDP_KEYWORDS)[number], Statem
 /** What keepalived sends without `payload`: "keepalived check - keepalived ch" (layer4.c). */
 const DEFAULT_PAYLOAD = '6b656570616c6976656420636865636b202d206b656570616c69766564206368';
 const DEFAULT_MAX_REPLY_BYTES = 255;
+const LENGTH: NumberRule = { range: [0, 65_535], isStrict: true };
 
 export function buildUdpEntries(found: UdpStatements, at: Origin, notes: ImportNotes): (Entry | null)[] {
   const { payload, require_reply: reply, min_reply_length: minLine, max_reply_length: maxLine } = found;
@@ -32,8 +34,8 @@ function buildLengthEntries(
   expectedBytes: number,
   notes: ImportNotes,
 ): (Entry | null)[] {
-  const min = (minLine && parseInteger(minLine, notes)) ?? 0;
-  const max = (maxLine && parseInteger(maxLine, notes)) ?? DEFAULT_MAX_REPLY_BYTES;
+  const min = (minLine && readInteger(minLine, LENGTH, notes)) ?? 0;
+  const max = (maxLine && readInteger(maxLine, LENGTH, notes)) ?? DEFAULT_MAX_REPLY_BYTES;
   if (min < expectedBytes) notes.add('decide', reply.at, formatStatement(reply), SHORT_REPLY_REASON);
   return [
     min > expectedBytes ? entry('min_reply_length', min, minLine?.at) : null,

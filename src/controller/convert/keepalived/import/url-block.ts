@@ -1,10 +1,12 @@
 /** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
+
 import { parseAddress } from '../../../../model/address.ts';
 import { compileBodyPattern } from '../../../../model/config/body-pattern.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
 import { convertFromPcre, hasEndAnchor } from '../pcre-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_URL } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import { splitQuotedWords } from './tokenizer.ts';
@@ -29,13 +31,16 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
   const remember = (line: Statement): void => void found.set(line.words[0] ?? '', line);
   const handlers: KeywordHandlers = {
     path: remember,
-    digest: remember,
+    digest: (line) => {
+      if (found.has('digest')) reportIgnored(line, 'it uses only the first digest', notes);
+      else if (/^[\da-f]{32}$/i.test(line.words[1] ?? '')) remember(line);
+      else reportIgnored(line, 'it expects 32 hex digits', notes);
+    },
     regex: remember,
     regex_no_match: remember,
     regex_options: ({ words }) => void regexOptions.push(...words.slice(1)),
     virtualhost: remember,
-    status_code: ({ words, at }) =>
-      void statuses.push(...words.slice(1).map((word) => ({ draft: value(parseStatus(word)), at }))),
+    status_code: (line) => void statuses.push(...parseStatuses(line, notes)),
   };
   readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
   const [path, digest, regex, virtualhost] = ['path', 'digest', 'regex', 'virtualhost'].map((key) => found.get(key));
@@ -54,8 +59,13 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
   ];
 }
 
-function parseStatus(word: string): number | string {
-  return /^\d+$/.test(word) ? Number(word) : word;
+function parseStatuses({ words, at }: Statement, notes: ImportNotes): Item[] {
+  return words.slice(1).flatMap((word) => {
+    const [min = 0, max = min] = /^\d+(-\d+)?$/.test(word) ? word.split('-').map(Number) : [];
+    if (min >= 100 && min <= max && max <= 599) return { draft: value(min === max ? min : `${min}-${max}`), at };
+    notes.add('decide', at, `status_code ${word}`, 'keepalived also ignores this code; it expects 100 to 599');
+    return [];
+  });
 }
 
 function buildSniEntry(sni: Entry | boolean, host: Entry | null): Entry | null {

@@ -1,119 +1,122 @@
-/** Converts a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
+/** Reads a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 
-import { formatEndpoint } from '../../../../model/address.ts';
-import {
-  areDraftsEqual,
-  type Draft,
-  type Entry,
-  entry,
-  map,
-  type Origin,
-  toPlainValue,
-  values,
-} from '../../editable-yaml-tree.ts';
+import { type Family, getFamily } from '../../../../model/address.ts';
+import { type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
-import { chooseServiceName } from '../service-name.ts';
-import {
-  formatDuration,
-  getBlockStatements,
-  type KeywordHandlers,
-  optionalEntry,
-  parseInteger,
-  readBlock,
-} from './block-reader.ts';
+import { getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './check-timing.ts';
-import { parseMethod, parseScheduler, parseTunnel } from './forwarding-settings.ts';
+import { type Forwarding, parseForwarding, parseScheduler } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
-import { NotifyCommands } from './notify-commands.ts';
-import { type KeepalivedDestination, parseRealServer } from './real-server-block.ts';
-import { buildFailurePolicy, convertRealserverCommands } from './service-policy.ts';
+import { INT_MAX, readInteger, reportIgnored, UINT_MAX } from './numbers.ts';
+import {
+  buildPersistenceEntry,
+  createPersistenceHandlers,
+  enablePersistence,
+  type PersistenceState,
+} from './persistence.ts';
+import { parseRealServers, type RealServer, type ServerStatement, SUPPORTED_WEIGHTS } from './real-server-block.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
+import { createSorryHandlers, type SorryServer } from './sorry-server.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
 
-export interface KeepalivedService {
-  readonly at: Origin;
-  /** A descriptive name, derived from the virtual_server_group or the port. */
-  readonly name: string;
-  /** The VIPs and ports of the service, in topology syntax. Empty for a firewall mark whose rules are unknown. */
-  readonly listen: readonly string[];
-  readonly mark: number | null;
-  /** Set if the director's own firewall rules must keep setting the mark. */
-  readonly isMarkExternal: boolean;
-  readonly parts: readonly Entry[];
-  readonly destinations: readonly KeepalivedDestination[];
-}
-
-interface ServiceState {
-  readonly parts: Map<string, Entry>;
-  readonly quorum: Map<string, Entry>;
-  readonly commands: NotifyCommands;
+export interface VirtualServer {
+  readonly statement: Statement;
+  readonly listeners: readonly KeepalivedListener[];
+  readonly protocol: string;
+  /** The address family of the marks that have none of their own. */
+  readonly family: Family;
+  /** The entries `scheduler`, `one_packet` and `persistence`, which the kernel stores for the service. */
+  readonly scheduling: readonly Entry[];
+  readonly usesHashing: boolean;
+  readonly forwarding: Forwarding;
+  readonly servers: readonly RealServer[];
+  readonly sorry: SorryServer | null;
+  /** The entries of `quorum`, without its commands. */
+  readonly quorum: readonly Entry[];
+  /** The statements `quorum_up` and `quorum_down`. */
+  readonly quorumCommands: readonly Statement[];
+  readonly haSuspend: Statement | null;
   readonly scriptUser: Entry;
-  readonly servers: Statement[];
-  readonly flags: Set<string>;
-  readonly sorry: Entry[];
-  timing: Timing;
-  virtualhost: Entry | null;
-  protocol: string | null;
-  mode: string;
-  weight: number;
-  startsDown: boolean;
-  quiesces: boolean;
 }
 
-interface ServiceContext {
+interface BlockContext {
   readonly groups: ReadonlyMap<string, readonly KeepalivedListener[]>;
   readonly scriptUser: Entry;
   /** The director's IPVS table, or an empty list if it is unknown. */
   readonly table: readonly IpvsService[];
 }
 
-export function parseVirtualServer(
-  statement: Statement,
-  { groups, scriptUser, table }: ServiceContext,
-  notes: ImportNotes,
-): KeepalivedService[] {
-  const { at } = statement;
-  const state = readServiceBlock(statement, scriptUser, notes);
-  if (state.servers.length === 0) {
-    notes.add('harmless', at, formatStatement(statement), 'it has no real_server, so keepalived ignores it too');
-    return [];
-  }
-  const listeners = resolveListeners(statement, groups, notes);
-  const addressListeners = listeners.filter(({ mark }) => mark === null);
-  const marks = listeners.flatMap(({ mark }) => mark ?? []);
-  state.protocol ??= findProtocolInTable(addressListeners[0], table);
-  const protocol = state.protocol ?? 'udp';
-  if (state.protocol === null && addressListeners.length > 0)
-    notes.add('lost', at, formatStatement(statement), NO_PROTOCOL_REASON);
-  if (protocol !== 'udp') state.parts.delete('one_packet'); // keepalived also ignores `ops` then.
-  // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
-  if (addressListeners.some(({ port }) => port === 0) && !state.parts.has('persistence'))
-    parsePersistence(state, at, {}, notes);
-  if (protocol === 'udp' && addressListeners.length > 0 && !state.parts.has('one_packet') && usesInhibit(statement))
-    notes.add(
-      'decide',
-      at,
-      'inhibit_on_failure',
-      'with UDP, lvsctl removes a failed realserver, so that its flows move to another one',
-    );
-  const buildService = (serviceListeners: readonly KeepalivedListener[], mark: number | null): KeepalivedService => ({
-    at,
-    name: chooseServiceName(statement, serviceListeners, protocol, mark),
-    listen: serviceListeners.map((listener) => formatListen(listener, protocol)),
-    mark,
-    isMarkExternal: mark !== null,
-    ...buildServiceContents(state, serviceListeners[0]?.port ?? null, at, notes),
-  });
-  return [
-    ...(addressListeners.length > 0 ? [buildService(addressListeners, null)] : []),
-    ...marks.map((mark) => buildService([], mark)),
-  ];
+interface Setting<Value> {
+  readonly value: Value;
+  readonly at: Origin;
 }
 
-function usesInhibit(statement: Statement): boolean {
-  return statement.words[0] === 'inhibit_on_failure' || getBlockStatements(statement).some(usesInhibit);
+interface BlockState extends PersistenceState {
+  readonly servers: ServerStatement[];
+  readonly flags: Set<string>;
+  readonly quorumCommands: Statement[];
+  timing: Timing;
+  virtualhost: Entry | null;
+  forwarding: Forwarding | null;
+  sorry: SorryServer | null;
+  weight: number;
+  startsDown: boolean;
+  quiesces: boolean;
+  protocol?: string;
+  scheduler?: Setting<string>;
+  quorum?: Setting<number>;
+  hysteresis?: Setting<number>;
+  onePacket?: Origin;
+  omega?: Origin;
+  haSuspend?: Statement;
+}
+
+/** Returns undefined if keepalived creates no service with a realserver from the block. */
+export function parseVirtualServer(
+  statement: Statement,
+  { groups, scriptUser, table }: BlockContext,
+  notes: ImportNotes,
+): VirtualServer | undefined {
+  const { at } = statement;
+  if (!getBlockStatements(statement).some(({ words }) => words[0] === 'real_server')) {
+    notes.add('harmless', at, formatStatement(statement), 'it has no real_server, so keepalived ignores it too');
+    return undefined;
+  }
+  const listeners = resolveListeners(statement, groups, notes);
+  const state = readServiceBlock(statement, listeners, notes);
+  const forwarding = state.forwarding ?? { mode: 'nat', tunnel: null, at };
+  const servers = parseRealServers(state.servers, { ...state, forwarding, scriptUser }, notes);
+  const [first] = servers;
+  if (first === undefined) return undefined;
+  const addressListeners = listeners.filter(({ mark }) => mark === null);
+  const protocol = state.protocol ?? findProtocolInTable(addressListeners[0], table);
+  if (protocol === null && addressListeners.length > 0)
+    notes.add('lost', at, formatStatement(statement), NO_PROTOCOL_REASON);
+  // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
+  if (addressListeners.some(({ port }) => port === 0)) enablePersistence(state, at);
+  // keepalived ignores `ops` with TCP and SCTP, but a mark has no protocol.
+  const isOnePacket = state.onePacket !== undefined && ((protocol ?? 'udp') === 'udp' || addressListeners.length === 0);
+  return {
+    statement,
+    listeners,
+    protocol: protocol ?? 'udp',
+    family: state.family ?? getFamily(first.address),
+    scheduling: [
+      ...buildSchedulerEntry(state),
+      ...(isOnePacket ? [entry('one_packet', true, state.onePacket)] : []),
+      ...buildPersistenceEntry(state),
+    ],
+    usesHashing: usesHashing(state),
+    forwarding,
+    servers,
+    sorry: state.sorry,
+    quorum: buildQuorumEntries(state, servers, notes),
+    quorumCommands: state.quorumCommands,
+    haSuspend: state.haSuspend ?? null,
+    scriptUser,
+  };
 }
 
 /** Returns the protocol that the running keepalived chose for a virtual_server, or null if the table does not tell. */
@@ -129,204 +132,136 @@ function findProtocolInTable(wanted: KeepalivedListener | undefined, table: read
 const NO_PROTOCOL_REASON =
   'the service has no `protocol`, so it is imported as UDP, as keepalived 2 reads it; remove /udp if you mean TCP';
 
-function readServiceBlock(statement: Statement, scriptUser: Entry, notes: ImportNotes): ServiceState {
-  const state: ServiceState = {
-    parts: new Map(),
-    quorum: new Map(),
-    commands: new NotifyCommands(scriptUser, notes),
-    scriptUser,
+function readServiceBlock(
+  statement: Statement,
+  [first]: readonly KeepalivedListener[],
+  notes: ImportNotes,
+): BlockState {
+  const isGroup = statement.words[1] === 'group';
+  const state: BlockState = {
     servers: [],
     flags: new Set(),
-    sorry: [],
+    quorumCommands: [],
     timing: {},
     virtualhost: null,
-    protocol: null,
-    mode: 'nat',
+    forwarding: null,
+    sorry: null,
+    timeout: null,
+    netmask: null,
+    family: isGroup || first?.address == null ? null : getFamily(first.address),
     weight: 1,
     startsDown: false,
     quiesces: false,
   };
-  readBlock(getBlockStatements(statement), createHandlers(state, notes), SKIPPED_IN_VIRTUAL_SERVER, notes);
+  const handlers = {
+    ...createHandlers(state, notes),
+    ...createTimingHandlers(state, 'server', notes),
+    ...createPersistenceHandlers(state, isGroup, notes),
+    ...createSorryHandlers(state, notes),
+  };
+  readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_VIRTUAL_SERVER, notes);
   return state;
 }
 
-export function formatListen(
-  { address, port }: Pick<KeepalivedListener, 'address' | 'port'>,
-  protocol: string,
-): string {
-  return `${formatEndpoint(String(address), port)}${protocol === 'tcp' ? '' : `/${protocol}`}`;
+function usesHashing({ scheduler }: BlockState): boolean {
+  return scheduler?.value === 'sh' || scheduler?.value === 'mh';
 }
 
-function buildServiceContents(
-  state: ServiceState,
-  port: number | null,
-  at: Origin,
-  notes: ImportNotes,
-): Pick<KeepalivedService, 'parts' | 'destinations'> {
-  const parsed = state.servers.flatMap((server) => parseRealServer(server, state, port, notes) ?? []);
-  const destinations = convertRealserverCommands(parsed, state, notes);
-  const shared = findSharedChecks(destinations);
-  const omega = state.quorum.get('on_stop')?.at;
-  if (omega != null && destinations.some(({ policy }) => policy.notifyDown !== null))
-    notes.add('lost', omega, 'omega', 'a stopping agent runs `quorum.down`, but not `notify.down`');
-  const quorum = [...state.quorum.values(), ...state.commands.list('quorum')];
-  const parts = [
-    entry('mode', state.mode, state.parts.get('mode')?.at ?? at),
-    ...['tunnel', 'scheduler', 'one_packet', 'persistence'].flatMap((key) => getEntryWithFlags(key, state)),
-    ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
-    ...buildFailurePolicy(destinations, usesHashing(state), at, notes),
-    ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
-    ...buildSorryEntry(state, port, destinations, notes),
-    ...state.commands.buildEntry(),
+/** keepalived has no fallback for sh and mh by default, but lvsctl does. */
+function buildSchedulerEntry(state: BlockState): Entry[] {
+  if (state.scheduler === undefined) return [];
+  const { value: name, at } = state.scheduler;
+  if (!usesHashing(state)) return [entry('scheduler', name, at)];
+  const flags = state.flags.has('port') ? entry('flags', values(['port'], at), at) : null;
+  return [
+    entry('scheduler', map(entry('name', name, at), flags, entry('fallback', state.flags.has('fallback'), at)), at),
   ];
+}
+
+const MAX_QUORUM = 1_000_000;
+const UNREACHABLE_QUORUM_REASON =
+  'quorum plus hysteresis is above the total weight, so keepalived never reaches the quorum; lvsctl has it at the start';
+
+/** keepalived lowers a quorum to the total weight, and the hysteresis to less than the quorum (check_data.c). */
+function buildQuorumEntries(state: BlockState, servers: readonly RealServer[], notes: ImportNotes): Entry[] {
+  const limit = (
+    key: string,
+    keyword: string,
+    given: Setting<number> | undefined,
+    max: number,
+    bound: string,
+  ): Entry[] => {
+    if (given === undefined || given.value === 0) return [];
+    if (given.value > max)
+      notes.add('decide', given.at, `${keyword} ${given.value}`, `keepalived also lowers it to ${max}, ${bound}`);
+    return [entry(key, Math.min(given.value, max), given.at)];
+  };
+  const total = Math.max(
+    1,
+    servers.reduce((sum, { weight }) => sum + weight, 0),
+  );
+  const quorum = Math.min(state.quorum?.value ?? 1, total);
+  const hysteresis = Math.min(state.hysteresis?.value ?? 0, quorum - 1);
+  if (state.hysteresis !== undefined && quorum + hysteresis > total)
+    notes.add('lost', state.hysteresis.at, 'hysteresis', UNREACHABLE_QUORUM_REASON);
+  return [
+    ...limit('weight', 'quorum', state.quorum, total, 'the total weight of the realservers'),
+    ...limit('hysteresis', 'hysteresis', state.hysteresis, quorum - 1, 'one less than the quorum'),
+    ...(state.omega === undefined ? [] : [entry('on_stop', 'down', state.omega)]),
+  ];
+}
+
+function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers {
+  const set = <Key extends keyof BlockState>(key: Key, value: BlockState[Key] | undefined): void => {
+    if (value !== undefined) state[key] = value;
+  };
+  const at = <Value>(statement: Statement, value: Value | undefined): Setting<Value> | undefined =>
+    value === undefined ? undefined : { value, at: statement.at };
+  const method = (line: Statement): void => set('forwarding', parseForwarding(line, state.forwarding, notes));
+  const scheduler = (line: Statement): void => set('scheduler', at(line, parseScheduler(line, notes)));
+  const flag = (line: Statement): void => {
+    const [owner, name = ''] = line.words[0]?.split('-') ?? [];
+    if (owner === state.scheduler?.value) state.flags.add(name);
+    else reportIgnored(line, `\`lvs_sched ${owner}\` does not come before it`, notes);
+  };
+  const addCommand = (line: Statement): void => void state.quorumCommands.push(line);
   return {
-    parts,
-    destinations: shared === null ? destinations : destinations.map((destination) => ({ ...destination, checks: [] })),
-  };
-}
-
-function toDraftList(drafts: readonly Draft[], at: Origin): Draft {
-  return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
-}
-
-/**
- * Returns the health checks that all realservers share. Returns null if the realservers have different checks or no
- * checks.
- */
-function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Draft[] | null {
-  const [first] = destinations;
-  if (first === undefined || first.checks.length === 0) return null;
-  const list = (destination: KeepalivedDestination): Draft => toDraftList(destination.checks, destination.at);
-  return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
-}
-
-function usesHashing({ parts }: ServiceState): boolean {
-  const scheduler = parts.get('scheduler');
-  return scheduler !== undefined && /^[sm]h$/.test(String(toPlainValue(scheduler.draft)));
-}
-
-/** Adds the flags of the sh and mh schedulers. keepalived has no fallback by default, but lvsctl does. */
-function getEntryWithFlags(key: string, state: ServiceState): Entry[] {
-  const found = state.parts.get(key);
-  if (found === undefined) return [];
-  if (key !== 'scheduler' || !usesHashing(state)) return [found];
-  const flags = state.flags.has('port') ? entry('flags', values(['port'], found.at), found.at) : null;
-  const fallback = entry('fallback', state.flags.has('fallback'), found.at);
-  return [{ ...found, draft: map(entry('name', found.draft, found.at), flags, fallback) }];
-}
-
-function buildSorryEntry(
-  { sorry, mode }: ServiceState,
-  servicePort: number | null,
-  destinations: readonly KeepalivedDestination[],
-  notes: ImportNotes,
-): Entry[] {
-  const [address, port] = ['address', 'port'].map((name) => sorry.find(({ key }) => key === name));
-  if (address?.at == null) return [];
-  const isLocal = /^(127\.|::1$)/.test(String(toPlainValue(address.draft)));
-  // Only NAT can translate a port. In the other modes, keepalived uses the port of the service.
-  const isNat = mode === 'nat' || sorry.some(({ key, draft }) => key === 'mode' && toPlainValue(draft) === 'nat');
-  if (isLocal && isNat && port !== undefined && toPlainValue(port.draft) !== servicePort)
-    notes.add('lost', address.at, 'sorry_server', LOOPBACK_NAT_REASON);
-  // With inhibit_on_failure, keepalived keeps the realservers at weight 0 beside the sorry server (ipvswrapper.c).
-  const quiesce = destinations.some(({ policy }) => policy.quiesces) ? entry('quiesce', true, address.at) : null;
-  const host = map(...sorry.filter((part) => isNat || part !== port), quiesce);
-  return [entry('sorry', isLocal ? 'local' : host, address.at)];
-}
-
-// ip_vs_xmit.c drops these packets ("stopping DNAT to loopback address").
-const LOOPBACK_NAT_REASON =
-  "the kernel does not translate packets from clients to a loopback address; `sorry: local` needs a server on the service's VIP and port";
-
-function createHandlers(state: ServiceState, notes: ImportNotes): KeywordHandlers {
-  const put = (key: string, draft: Draft | string | number | boolean | undefined, at: Origin): void => {
-    if (draft !== undefined) state.parts.set(key, entry(key, draft, at));
-  };
-  const method = (statement: Statement): void => {
-    const [, , ...rest] = statement.words;
-    state.mode = parseMethod(statement, notes);
-    put('mode', state.mode, statement.at);
-    const tunnel = parseTunnel(rest, statement.at, notes);
-    if (tunnel !== null) put('tunnel', tunnel, statement.at);
-  };
-  const putQuorum = (part: Entry | null): void => {
-    if (part !== null) state.quorum.set(part.key, part);
-  };
-  // keepalived replaces a quorum of 0 with the default.
-  const quorumNumber = (key: string) => (statement: Statement) =>
-    putQuorum(optionalEntry(key, parseInteger(statement, notes) || undefined, statement.at));
-  const scheduler = (statement: Statement): void => put('scheduler', parseScheduler(statement, notes), statement.at);
-  const flag = (name: string) => () => void state.flags.add(name);
-  return {
-    ...createTimingHandlers(state, 'server', notes),
     lb_algo: scheduler,
     lvs_sched: scheduler,
     lb_kind: method,
     lvs_method: method,
-    'sh-port': flag('port'),
-    'mh-port': flag('port'),
-    'sh-fallback': flag('fallback'),
-    'mh-fallback': flag('fallback'),
-    ops: (statement) => put('one_packet', true, statement.at),
-    protocol: (statement) => {
-      state.protocol = (statement.words[1] ?? 'tcp').toLowerCase();
+    'sh-port': flag,
+    'mh-port': flag,
+    'sh-fallback': flag,
+    'mh-fallback': flag,
+    // IP_VS_SVC_F_SCHED1 and IP_VS_SVC_F_SCHED2. Only sh and mh read them.
+    'flag-1': () => void state.flags.add('fallback'),
+    'flag-2': () => void state.flags.add('port'),
+    ops: (line) => set('onePacket', line.at),
+    protocol: (line) => {
+      const protocol = line.words[1]?.toLowerCase() ?? '';
+      set(
+        'protocol',
+        /^(tcp|udp|sctp)$/.test(protocol) ? protocol : reportIgnored(line, 'it expects TCP, UDP or SCTP', notes),
+      );
     },
-    persistence_timeout: (statement) =>
-      parsePersistence(state, statement.at, { seconds: Number(statement.words[1] ?? 360) }, notes),
-    persistence_granularity: (statement) =>
-      parsePersistence(state, statement.at, { mask: statement.words[1] ?? '' }, notes),
-    virtualhost: (statement) => {
-      state.virtualhost = parseVirtualHost(statement);
-    },
-    weight: (statement) => {
-      state.weight = parseInteger(statement, notes) ?? state.weight;
-    },
-    alpha: () => {
-      state.startsDown = true;
-    },
-    inhibit_on_failure: () => {
-      state.quiesces = true;
-    },
-    quorum: quorumNumber('weight'),
-    hysteresis: quorumNumber('hysteresis'),
-    quorum_up: (statement) => state.commands.add('up', statement, 'quorum'),
-    quorum_down: (statement) => state.commands.add('down', statement, 'quorum'),
-    omega: ({ at }) => putQuorum(entry('on_stop', 'down', at)),
-    sorry_server: (statement) => {
-      const port =
-        statement.words[2] === undefined ? null : entry('port', parseInteger(statement, notes, 2) ?? 0, statement.at);
-      state.sorry.unshift(entry('address', statement.words[1] ?? '', statement.at), ...(port === null ? [] : [port]));
-    },
-    sorry_server_lvs_method: (statement) =>
-      void state.sorry.push(entry('mode', parseMethod(statement, notes), statement.at)),
-    real_server: (statement) => void state.servers.push(statement),
+    ip_family: ({ words: [, name] }) =>
+      set('family', state.family ?? (name === 'inet6' ? 6 : name === 'inet' ? 4 : null)),
+    virtualhost: (line) => set('virtualhost', parseVirtualHost(line)),
+    weight: (line) => set('weight', readInteger(line, { range: [1, INT_MAX], supported: SUPPORTED_WEIGHTS }, notes)),
+    alpha: () => set('startsDown', true),
+    inhibit_on_failure: () => set('quiesces', true),
+    ha_suspend: (line) => set('haSuspend', line),
+    quorum: (line) =>
+      set(
+        'quorum',
+        at(line, readInteger(line, { range: [1, UINT_MAX], supported: [1, MAX_QUORUM], fallback: 1 }, notes)),
+      ),
+    hysteresis: (line) => set('hysteresis', at(line, readInteger(line, { range: [0, UINT_MAX] }, notes))),
+    quorum_up: addCommand,
+    quorum_down: addCommand,
+    omega: (line) => set('omega', line.at),
+    real_server: (statement) =>
+      void state.servers.push({ statement, forwarding: state.forwarding, timing: state.timing }),
   };
-}
-
-/**
- * Converts the persistence timeout and netmask of a virtual_server. A netmask without a timeout enables persistence
- * with keepalived's default timeout (check_parser.c).
- */
-function parsePersistence(
-  state: ServiceState,
-  at: Origin,
-  found: { seconds?: number; mask?: string },
-  notes: ImportNotes,
-): void {
-  const before = state.parts.get('persistence')?.draft;
-  const old = (key: string): Entry | null =>
-    (before?.kind === 'map' ? before.entries.find((candidate) => candidate.key === key) : undefined) ?? null;
-  const { seconds, mask } = found;
-  if (seconds !== undefined && !Number.isSafeInteger(seconds)) {
-    notes.add('lost', at, 'persistence_timeout', 'expected a number');
-    return;
-  }
-  // A timeout of 0 disables persistence.
-  if (seconds === 0) return;
-  const timeout =
-    seconds === undefined
-      ? (old('timeout') ?? entry('timeout', '6m', at))
-      : entry('timeout', formatDuration(seconds * 1000), at);
-  const netmask = mask === undefined ? old('netmask') : entry('netmask', /^\d+$/.test(mask) ? Number(mask) : mask, at);
-  state.parts.set('persistence', entry('persistence', map(timeout, netmask), at));
 }

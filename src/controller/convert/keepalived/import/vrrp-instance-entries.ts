@@ -19,6 +19,9 @@ export interface InstanceState {
   readonly trackers: KeepalivedTracker[];
   readonly commands: NotifyCommands;
   isStrict: boolean;
+  /** The family of the first address in the block. keepalived ignores addresses of the other family. */
+  family?: Family;
+  answersLowerPriority: boolean;
   accepts?: boolean;
   syncInterface?: Statement;
   garp: GarpSettings;
@@ -30,7 +33,9 @@ export interface InstanceState {
   interval?: { readonly at: Origin; readonly ms: number };
   source?: Address;
   group?: Entry | null;
-  authentication?: Authentication;
+  /** The statements of all `authentication` blocks. */
+  readonly authenticationBlocks: Statement[];
+  authentication?: Authentication | undefined;
   nopreempt?: Origin;
   delay?: { readonly at: Origin; readonly ms: number };
   plainChecksum: Statement | null;
@@ -73,7 +78,8 @@ export function buildInstanceEntries(
       virtualInterface === getDefaultVirtualInterfaceName(family, vrid) ? null : virtualInterface,
     ),
     ...includeIf(state.dontTrackPrimary !== undefined, entry('dont_track_primary', true, state.dontTrackPrimary)),
-    ...buildGarpEntry(state.garp),
+    ...buildGarpEntry(state.garp, state.isStrict),
+    ...includeIf(state.isStrict || !state.answersLowerPriority, entry('answer_lower_priority', false, at)),
     ...buildTrackEntry(trackers),
     ...state.commands.buildEntry(),
   ];
@@ -146,4 +152,4 @@ function buildPreemptEntries(state: InstanceState, version: 2 | 3, at: Origin): 
 }
 
 const PREEMPT_COMMENT =
-  'DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.\nThe default, false, avoids dropping connections when a director returns.';
+  'DECIDE: keepalived preempts, because only `state BACKUP` with `nopreempt` prevents that.\nThe default, false, avoids dropping connections when a director returns.';

@@ -1,17 +1,19 @@
 /** Converts a `vrrp_script NAME { … }` block. */
+
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import { convertScriptWeight } from '../script-weight.ts';
-import {
-  formatDuration,
-  getBlockStatements,
-  type KeywordHandlers,
-  optionalEntry,
-  parseInteger,
-  parseSecondsAsMs,
-  readBlock,
-} from './block-reader.ts';
+import { convertScriptWeight, TRACKER_WEIGHTS } from '../script-weight.ts';
+import { formatDuration, getBlockStatements, type KeywordHandlers, optionalEntry, readBlock } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
+import {
+  clamp,
+  INT_MAX,
+  MAX_TIMER_SECONDS,
+  readInteger,
+  readSeconds,
+  readWholeSeconds,
+  reportIgnored,
+} from './numbers.ts';
 import { SKIPPED_IN_SCRIPT } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 
@@ -23,9 +25,15 @@ export interface KeepalivedScript {
   readonly part: Entry;
 }
 
+const ANY_NUMBER = { range: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] } as const;
 const KEY_ORDER = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
 
-export function parseVrrpScript(statement: Statement, defaultUser: Entry, notes: ImportNotes): KeepalivedScript {
+/** Returns undefined if the block has no command. keepalived ignores such a block. */
+export function parseVrrpScript(
+  statement: Statement,
+  defaultUser: Entry,
+  notes: ImportNotes,
+): KeepalivedScript | undefined {
   // In keepalived, one failed run is enough by default.
   const parts = new Map([['fall', entry('fall', 1, statement.at)]]);
   let owner = defaultUser;
@@ -34,18 +42,23 @@ export function parseVrrpScript(statement: Statement, defaultUser: Entry, notes:
   const put = (part: Entry | null): void => {
     if (part !== null) parts.set(part.key, part);
   };
-  const putCount = (key: string) => (line: Statement) => put(optionalEntry(key, parseInteger(line, notes), line.at));
+  const putCount = (key: string) => (line: Statement) =>
+    put(
+      optionalEntry(key, readInteger(line, { range: [1, INT_MAX], supported: [1, 100], fallback: 1 }, notes), line.at),
+    );
   const putDuration = (key: string) => (line: Statement) => {
-    const ms = parseSecondsAsMs(line, notes);
-    if (ms !== undefined) put(entry(key, formatDuration(ms), line.at));
+    const ms = readScriptDuration(line, notes);
+    // keepalived replaces 0 with one second.
+    if (ms !== undefined) put(entry(key, formatDuration(ms || 1000), line.at));
   };
   const handlers: KeywordHandlers = {
     script: (line) => put(optionalEntry('run', parseCommand(line, notes)?.run, line.at)),
     interval: putDuration('interval'),
     timeout: putDuration('timeout'),
     weight: (line) => {
-      weight = parseInteger(line, notes) ?? 0;
-      isReversed = line.words[2] === 'reverse';
+      // keepalived warns about a weight outside its range, but uses its lower 32 bits.
+      weight = clamp((readInteger(line, ANY_NUMBER, notes) ?? 0) | 0, TRACKER_WEIGHTS);
+      isReversed ||= line.words[2] === 'reverse';
       put(entry('weight', convertScriptWeight(weight, isReversed), line.at));
       if (isReversed) put(entry('reverse', true, line.at));
     },
@@ -58,9 +71,17 @@ export function parseVrrpScript(statement: Statement, defaultUser: Entry, notes:
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);
   const run = parts.get('run');
-  const ordered = [
-    ...KEY_ORDER.map((key) => parts.get(key) ?? null),
-    ...buildRunAsEntries(owner, run ? [run] : [], notes),
-  ];
+  if (run === undefined) return reportIgnored(statement, 'it has no `script`', notes);
+  const ordered = [...KEY_ORDER.map((key) => parts.get(key) ?? null), ...buildRunAsEntries(owner, [run], notes)];
   return { weight, isReversed, part: entry(statement.words[1] ?? '', map(...ordered), statement.at) };
+}
+
+function readScriptDuration(line: Statement, notes: ImportNotes): number | undefined {
+  const range = [0, MAX_TIMER_SECONDS] as const;
+  if (!/^\d*\.\d*[1-9]\d*$/.test(line.words[1] ?? ''))
+    return readWholeSeconds(line, { range, supported: [0, 3600] }, notes);
+  const reason =
+    'imported with its fraction, as keepalived 2.4 reads it; keepalived 2.2 uses only the whole seconds, and at least 1';
+  notes.add('decide', line.at, line.text, reason);
+  return readSeconds(line, { range, supported: [0.1, 3600] }, notes);
 }

@@ -1,9 +1,8 @@
 /** Builds the `vrrp` and `sync_groups` sections. */
 
 import type { Address } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
-import { escapeSecretSyntax } from './block-reader.ts';
-import { formatOrigin, type ImportNotes } from './import-notes.ts';
+import { type Draft, type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
+import type { ImportNotes } from './import-notes.ts';
 import {
   claimUniqueName,
   findHighestPrioritySide,
@@ -11,20 +10,25 @@ import {
   type VirtualRouter,
 } from './merge-directors.ts';
 import { mergeEntries, sortPerDirectorLast } from './merge-entries.ts';
+import { keepNotifyName } from './notify-commands.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
+import type { KeepalivedInstance } from './vrrp-instance-block.ts';
+import type { VrrpSecrets } from './vrrp-secrets.ts';
 
-export function buildVrrpSection(
-  routers: readonly VirtualRouter[],
-  secrets: 'reference' | 'text',
-  notes: ImportNotes,
-): Draft {
-  return map(...routers.map((router) => buildInstanceEntry(router, routers, secrets, notes)));
+interface SectionContext {
+  readonly routers: readonly VirtualRouter[];
+  /** The source addresses that the directors do not use by default. */
+  readonly sources: ReadonlyMap<KeepalivedInstance, string>;
+  readonly secrets: VrrpSecrets;
+}
+
+export function buildVrrpSection(context: SectionContext, notes: ImportNotes): Draft {
+  return map(...context.routers.map((router) => buildInstanceEntry(router, context, notes)));
 }
 
 function buildInstanceEntry(
   router: VirtualRouter,
-  routers: readonly VirtualRouter[],
-  secrets: 'reference' | 'text',
+  { routers, sources, secrets }: SectionContext,
   notes: ImportNotes,
 ): Entry {
   const { name, sides } = router;
@@ -34,7 +38,11 @@ function buildInstanceEntry(
   const shared = mergeEntries(
     ordered.map(({ director, instance }) => ({
       director,
-      entries: instance.shared.toSpliced(1, 0, ...(interfaces.get(director) ?? [])),
+      entries: keepNotifyName(instance.shared, instance.name, name).toSpliced(
+        1,
+        0,
+        ...(interfaces.get(director) ?? []),
+      ),
     })),
     { section: 'vrrp', name: `vrrp_instance ${name}` },
     notes,
@@ -42,12 +50,13 @@ function buildInstanceEntry(
   const at = preferredSide?.instance.at ?? null;
   const priority = map(...ordered.map(({ director, instance }) => entry(director, instance.priority, instance.at)));
   const peers = listUnmanagedPeers(router, notes);
+  const source = ordered.flatMap(({ instance }) => sources.get(instance) ?? []);
   const parts = [
     ...shared,
     entry('priority', priority, at),
+    ...(source.length === 0 ? [] : [entry('source', source.length === 1 ? (source[0] ?? '') : values(source, at), at)]),
     ...(peers.length === 0 ? [] : [entry('peers', values(peers, at), at, PEERS_COMMENT)]),
-    ...buildAuthenticationEntry(router, secrets, notes),
-    ...buildHmacEntry(router, secrets, notes),
+    ...secrets.buildEntries(router),
   ];
   return entry(name, map(...sortPerDirectorLast(parts)), at);
 }
@@ -97,87 +106,6 @@ function listUnmanagedPeers({ sides }: VirtualRouter, notes: ImportNotes): Addre
   return unmanaged;
 }
 
-function buildAuthenticationEntry(
-  { name, sides }: VirtualRouter,
-  secrets: 'reference' | 'text',
-  notes: ImportNotes,
-): Entry[] {
-  const found = sides.flatMap(({ instance }) => instance.authentication ?? []);
-  const [first] = found;
-  if (first === undefined) return [];
-  const withTypes = found.map(({ at, type, text }) => ({ at, text: `${type} ${text}` }));
-  reportSecretMismatch('authentication', sides.length, withTypes, notes);
-  const pass = formatSecret(
-    first,
-    { secrets, what: 'auth_pass', variable: buildVariableName('VRRP_PASS', name) },
-    notes,
-  );
-  const comment =
-    secrets === 'text'
-      ? null
-      : `The auth_pass from ${formatOrigin(first.at)}. keepalived uses at most 8 bytes, and none from a # or ! on.`;
-  const type = first.type === 'AH' ? entry('type', 'ah', first.at) : null;
-  return [entry('authentication', map(entry('pass', pass, first.at), type), first.at, comment)];
-}
-
-function buildHmacEntry({ name, sides }: VirtualRouter, secrets: 'reference' | 'text', notes: ImportNotes): Entry[] {
-  const found = sides.flatMap(({ instance }) => instance.signing ?? []);
-  const [first] = found;
-  if (first === undefined) return [];
-  const { at, mode } = first;
-  reportSecretMismatch('auth_hmac', sides.length, found, notes);
-  const key = formatSecret(
-    first,
-    { secrets, what: 'auth_hmac key', variable: buildVariableName('VRRP_KEY', name) },
-    notes,
-  );
-  const comment =
-    secrets === 'text'
-      ? null
-      : `The active key from ${formatOrigin(at)}. Include its key ID: ${first.text.split(' ')[0]} hex:…`;
-  return [entry('hmac', map(entry('key', key, at), entry('mode', mode, at)), at, comment)];
-}
-
-interface Secret {
-  readonly at: Origin;
-  readonly text: string;
-}
-
-function reportSecretMismatch(what: string, sides: number, found: readonly Secret[], notes: ImportNotes): void {
-  const [first] = found;
-  const other = found.find(({ text }) => text !== first?.text);
-  const at = (other ?? first)?.at;
-  if (at !== undefined && (other !== undefined || found.length < sides))
-    notes.add('lost', at, what, "differs between the directors, so they reject each other's advertisements");
-}
-
-/**
- * Formats a secret for the topology. By default, the result is a reference to an environment variable and not the
- * secret itself.
- */
-function formatSecret(
-  { at, text }: Secret,
-  {
-    secrets,
-    what,
-    variable,
-  }: { readonly secrets: 'reference' | 'text'; readonly what: string; readonly variable: string },
-  notes: ImportNotes,
-): string {
-  if (secrets === 'text') return escapeSecretSyntax(text);
-  notes.add(
-    'decide',
-    at,
-    what,
-    `the secret is not copied into the topology; set the environment variable ${variable} to it, or use another \${env:…}, \${file:…} or \${cmd:…} reference`,
-  );
-  return `\${env:${variable}}`;
-}
-
-function buildVariableName(prefix: string, router: string): string {
-  return `${prefix}_${router.replaceAll(/[^A-Za-z0-9]/g, '_').toUpperCase()}`;
-}
-
 /**
  * Builds the `sync_groups` section. Sync groups that have the same members are merged, even if their names differ
  * between the files.
@@ -218,14 +146,15 @@ export function buildSyncGroupsSection(
         `vrrp_sync_group ${group.name}`,
         'missing from the other file; the topology applies it to both directors',
       );
+    const name = claimUniqueName(group.name, 'group', taken);
     const notify = mergeEntries(
-      copies.map((copy) => ({ director: copy.director, entries: copy.notify })),
+      copies.map((copy) => ({ director: copy.director, entries: keepNotifyName(copy.notify, copy.name, name) })),
       { section: 'sync_groups', name: `vrrp_sync_group ${group.name}` },
       notes,
     );
     const members = entry('members', values(group.members, group.at), group.at);
     const draft = notify.length === 0 ? members.draft : map(members, ...notify);
-    return [entry(claimUniqueName(group.name, 'group', taken), draft, group.at)];
+    return [entry(name, draft, group.at)];
   });
   return groups.length === 0 ? [] : [entry('sync_groups', map(...groups))];
 }

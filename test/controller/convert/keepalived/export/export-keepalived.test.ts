@@ -9,6 +9,7 @@ import { exportKeepalived } from '../../../../../src/controller/convert/keepaliv
 import { importKeepalived } from '../../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import type { Config } from '../../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
+import { applySyncGroupSettings } from '../../../../../src/model/config/sync-group.ts';
 import { storedConfig, webTopology } from '../../../../agent/stored-config-fixture.ts';
 import { loadVariants, VARIANTS } from './topology-variants.ts';
 
@@ -128,6 +129,11 @@ function toPlacePattern(key) {
   return { checks: /\.checks\./, listen: /^services/ }[setting] ?? `^services.0.${camelCase}`;
 }
 
+const applyGroups = (config) => ({
+  ...config,
+  instances: config.instances.map((one) => applySyncGroupSettings(config, one)),
+});
+
 describe('a topology with one unusual setting', () => {
   // An import asks for the addresses of a mark, and a single router uses multicast in keepalived.
   const variants = VARIANTS.filter(({ change }) => !/fwmark|priority: \{ lb1: 100/.test(change));
@@ -136,7 +142,7 @@ describe('a topology with one unusual setting', () => {
     const { config, problems } = loadVariants([variant]);
     expect(problems).toBeUndefined();
     const reported = exportKeepalived(config, 'shown').untold.map(({ path }) => toPlacePattern(path));
-    const differences = listDifferences(normalize(config), normalize(roundTrip(config)));
+    const differences = listDifferences(...[config, roundTrip(config)].map((one) => normalize(applyGroups(one))));
     expect(differences.filter((place) => ![...NOT_COMPARED, ...reported].some((known) => place.match(known)))).toEqual(
       [],
     );

@@ -74,6 +74,8 @@ const CHANGES = {
     'priority: { lb1: 255, lb2: 1 }, preempt: false',
     'priority: { lb1: 100 }',
     'preempt: false',
+    'answer_lower_priority: false',
+    'notify: { lower_priority: [/usr/bin/true], any: [/usr/bin/true], name: VI_1, user: root, unconfined: true }',
     'preempt: true, preempt_delay: 1500ms',
     'preempt: true, preempt_delay: 1h',
     'vips: [{ address: 192.0.2.100/24, interface: eth1, label: "eth1:web", scope: link, broadcast: 192.0.2.255 }]',
@@ -119,6 +121,7 @@ const CHANGES = {
     `quorum: { weight: 2, hysteresis: 1, up: ${RUN}, down: ${RUN}, on_stop: down }`,
     `notify: { up: ${RUN}, down: ${RUN}, user: nobody }`,
     'sorry: local',
+    'sorry: { address: 192.0.2.21, keep: true, quiesce: true }',
     'sorry: { address: 192.0.2.200, quiesce: true }',
     'sorry: { address: 192.0.2.200, port: 8080, mode: nat, checks: [{ tcp: 8080 }] }',
     ...[

@@ -3,20 +3,16 @@
 # DECIDE: choose a name for the cluster. It appears in managed files and locks.
 cluster: imported
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
+# DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
 directors:
   lb1: { dip: { eth0: 198.51.100.11 } }
   lb2: { dip: { eth0: 198.51.100.12 } }
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
+# Set `managed: false` where lvsctl must not log in.
 realservers:
-  # DECIDE: choose a name for 198.51.100.21.
+  # DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.
   rs1: { rip: 198.51.100.21 }
-  # DECIDE: choose a name for 198.51.100.22.
   rs2: { rip: 198.51.100.22 }
-  # DECIDE: choose a name for 2001:db8::53.
-  rs3: { rip: "2001:db8::53" }
 
 scripts:
   weak:
@@ -24,6 +20,7 @@ scripts:
     weight: -2
     fall: 1
     # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
+    # This also applies to `user` further down.
     user: root
     unconfined: true
 
@@ -42,8 +39,9 @@ vrrp:
     per_director:
       lb1:
         routes: [{ destination: 10.0.0.0/8, via: 198.51.100.1 }]
-        # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+        # DECIDE: keepalived preempts, because only `state BACKUP` with `nopreempt` prevents that.
         # The default, false, avoids dropping connections when a director returns.
+        # This also applies to `preempt` further down.
         preempt: true
         track: { scripts: [weak] }
         alert: false
@@ -53,8 +51,6 @@ vrrp:
     version: 2
     vips: []
     transport: multicast
-    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
-    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     alert: false
@@ -94,12 +90,7 @@ services:
     scheduler: twos
     realservers:
       - name: rs1
-        checks:
-          - script: [/usr/local/bin/check, "1"]
-            # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
-            user: root
-            unconfined: true
-            retries: 0
+        checks: [{ script: [/usr/local/bin/check, "1"], user: root, unconfined: true, retries: 0 }]
       - name: rs2
         notify:
           up: [/usr/local/bin/rs, up]
@@ -122,12 +113,7 @@ services:
     scheduler: twos
     realservers:
       - name: rs1
-        checks:
-          - script: [/usr/local/bin/check, "1"]
-            # DECIDE: keepalived runs this as keepalived_script if that user exists, and otherwise as root.
-            user: root
-            unconfined: true
-            retries: 0
+        checks: [{ script: [/usr/local/bin/check, "1"], user: root, unconfined: true, retries: 0 }]
       - name: rs2
         notify:
           up: [/usr/local/bin/rs, up]
@@ -145,16 +131,7 @@ services:
     listen: 203.0.113.9:25/udp
     mode: dr
     realservers: [rs1]
-    checks: [{ smtp: true }]
-    start: up
-    on_fail: { action: remove }
-    fail_open: false
-  dns:
-    listen: 198.51.100.100:53/udp
-    mode: dr
-    # DECIDE (required): realserver rs3 (2001:db8::53) is not in the same address family as 198.51.100.100; expected a realserver address in the address family of the service
-    realservers: [rs3]
-    checks: [{ dns: ".", type: SOA, retries: 3, retry_delay: 1m }]
+    checks: [{ smtp: true, helo: smtpchecker.keepalived.org }]
     start: up
     on_fail: { action: remove }
     fail_open: false

@@ -3,19 +3,16 @@
 # DECIDE: choose a name for the cluster. It appears in managed files and locks.
 cluster: imported
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
+# DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
 directors:
-  # DECIDE: enter the real addresses of director. Those that start with 192.0.2. or 2001:db8:: are placeholders.
+  # DECIDE: enter the real addresses of the directors. Those that start with 192.0.2. or 2001:db8:: are placeholders.
   director: { dip: { eth0: 192.0.2.11, eth1: 192.0.2.12 } }
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
+# Set `managed: false` where lvsctl must not log in.
 realservers:
-  # DECIDE: choose a name for 10.0.0.21.
-  # DECIDE: check that 10.0.0.1 is the gateway of rs1.
+  # DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.
+  # DECIDE: check that each address under `gateway` is the gateway of its realserver.
   rs1: { rip: 10.0.0.21, gateway: 10.0.0.1 }
-  # DECIDE: choose a name for 10.0.0.22.
-  # DECIDE: check that 10.0.0.1 is the gateway of rs2.
   rs2: { rip: 10.0.0.22, gateway: 10.0.0.1 }
 
 scripts:

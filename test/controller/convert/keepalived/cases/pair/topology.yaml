@@ -3,17 +3,15 @@
 # DECIDE: choose a name for the cluster. It appears in managed files and locks.
 cluster: imported
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
+# DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
 directors:
   lb1: { dip: { eth1: 10.77.1.11 } }
   lb2: { dip: { eth1: 10.77.1.12 } }
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
+# Set `managed: false` where lvsctl must not log in.
 realservers:
-  # DECIDE: choose a name for 10.77.1.21.
+  # DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.
   rs1: { rip: 10.77.1.21 }
-  # DECIDE: choose a name for 10.77.1.22.
   rs2: { rip: 10.77.1.22 }
 
 vrrp:
@@ -22,7 +20,7 @@ vrrp:
     version: 2
     vips: [{ address: 10.77.1.100, interface: eth1 }]
     advert_interval: 1s
-    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # DECIDE: keepalived preempts, because only `state BACKUP` with `nopreempt` prevents that.
     # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }

@@ -3,22 +3,18 @@
 # DECIDE: choose a name for the cluster. It appears in managed files and locks.
 cluster: imported
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
+# DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
 directors:
-  # DECIDE: enter the real addresses of lb1. Those that start with 192.0.2. or 2001:db8:: are placeholders.
+  # DECIDE: enter the real addresses of the directors. Those that start with 192.0.2. or 2001:db8:: are placeholders.
   lb1: { dip: { eth1: "2001:db8::11", eth2: "2001:db8::12" } }
-  # DECIDE: enter the real addresses of lb2. Those that start with 192.0.2. or 2001:db8:: are placeholders.
   lb2: { dip: { eth1: "2001:db8::13", eth2: "2001:db8::14" } }
 
-# DECIDE: check that SSH can reach the hosts by these names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).
-# Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.
+# Set `managed: false` where lvsctl must not log in.
 realservers:
-  # DECIDE: choose a name for 2001:db8:1::21.
+  # DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.
   rs1: { rip: "2001:db8:1::21" }
-  # DECIDE: choose a name for 2001:db8:1::22.
   rs2: { rip: "2001:db8:1::22" }
-  # DECIDE: choose a name for 2001:db8:2::23.
-  # DECIDE: check that 2001:db8:2::1 is the gateway of rs3.
+  # DECIDE: check that each address under `gateway` is the gateway of its realserver.
   rs3: { rip: "2001:db8:2::23", gateway: "2001:db8:2::1" }
 
 vrrp:
@@ -27,8 +23,9 @@ vrrp:
     vips: ["2001:db8:1::100"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
+    # DECIDE: keepalived preempts, because only `state BACKUP` with `nopreempt` prevents that.
     # The default, false, avoids dropping connections when a director returns.
+    # This also applies to `preempt` further down.
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }
@@ -38,8 +35,6 @@ vrrp:
     vips: ["2001:db8:2::1"]
     advert_interval: 1s
     transport: multicast
-    # DECIDE: keepalived preempts here, because only `state BACKUP` with `nopreempt` prevents that.
-    # The default, false, avoids dropping connections when a director returns.
     preempt: true
     garp: { refresh: 0s }
     priority: { lb1: 110, lb2: 100 }

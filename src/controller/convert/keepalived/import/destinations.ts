@@ -1,0 +1,89 @@
+/** Converts the realservers of one or more virtual_server blocks into the entries of one service. */
+import type { Address } from '../../../../model/address.ts';
+import { type Draft, type Entry, entry, map, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
+import { isSameForwarding } from './forwarding-settings.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { RealServer, RealServerPolicy } from './real-server-block.ts';
+import { formatStatement } from './statement-parser.ts';
+
+export interface KeepalivedDestination {
+  readonly at: Origin;
+  readonly address: Address;
+  /** The port, weight and thresholds of the realserver in this service. */
+  readonly parts: readonly Entry[];
+  readonly checks: readonly Draft[];
+  readonly policy: RealServerPolicy;
+}
+
+/**
+ * The method of the first realserver applies to all of them.
+ * @param ports - the ports of the service's listeners, without duplicates
+ */
+export function buildDestinations(
+  servers: readonly RealServer[],
+  ports: readonly number[],
+  notes: ImportNotes,
+): KeepalivedDestination[] {
+  const [first] = servers;
+  if (first === undefined) return [];
+  const isNat = first.forwarding.mode === 'nat';
+  const servicePort = ports.length === 1 ? (ports[0] ?? 0) : 0;
+  // Only NAT can forward to another port. It does so for every listener (ipvs_group_cmd).
+  const getPort = ({ port }: RealServer): number => (isNat && port) || servicePort;
+  const entries = Map.groupBy(servers, (server) => `${server.address} ${getPort(server)}`);
+  const unique = [...entries.values()].flatMap((same) => selectFirst(same, notes));
+  const hosts = Map.groupBy(unique, ({ address }) => address);
+  return unique.map((server) => {
+    const { statement, address, weight, thresholds, policy } = server;
+    const { at } = statement;
+    if (!isSameForwarding(server.forwarding, first.forwarding))
+      notes.add('lost', at, 'lvs_method', OTHER_METHOD_REASON);
+    if (!isNat) reportIgnoredPort(server, ports, notes);
+    const port = getPort(server);
+    // A realserver with several ports needs the port in each of its entries.
+    const isRepeated = hosts.get(address)?.length !== 1;
+    if (isRepeated && port === 0) notes.add('lost', at, formatStatement(statement), MIXED_PORTS_REASON);
+    const parts = [
+      ...(port !== 0 && (port !== servicePort || isRepeated) ? [entry('port', port, at)] : []),
+      ...(weight === 1 ? [] : [entry('weight', weight, at)]),
+      ...thresholds,
+    ];
+    return { at, address, parts, checks: server.checks.map((check) => omitPort(check, port)), policy };
+  });
+}
+
+const OTHER_METHOD_REASON = 'all realservers of a service use the `mode` and `tunnel` of the first one';
+const MIXED_PORTS_REASON = 'a host that is listed several times needs a port in each entry';
+
+/** The kernel has one entry for each address and port, and keepalived ignores the error for a second one. */
+function selectFirst([first, ...others]: readonly RealServer[], notes: ImportNotes): RealServer[] {
+  if (first === undefined) return [];
+  const describe = ({ weight, thresholds, checks, policy }: RealServer): string =>
+    JSON.stringify([
+      weight,
+      [map(...thresholds), ...checks].map(toPlainValue),
+      policy.startsDown,
+      policy.quiesces,
+      policy.notifyUp?.words,
+      policy.notifyDown?.words,
+    ]);
+  for (const other of others) {
+    const isSame = describe(other) === describe(first);
+    const reason = `the real_server in line ${first.statement.at.line} has the same IPVS entry${isSame ? ' and settings' : ', and keepalived lets both change it; only that one is imported'}`;
+    notes.add(isSame ? 'harmless' : 'lost', other.statement.at, formatStatement(other.statement), reason);
+  }
+  return [first];
+}
+
+function reportIgnoredPort({ statement, port }: RealServer, ports: readonly number[], notes: ImportNotes): void {
+  const others = ports.filter((other) => other !== 0 && other !== port);
+  if (port === 0 || others.length === 0) return;
+  const reason = `only NAT can change the port, so clients reach port ${others.join(', ')}, as with keepalived`;
+  notes.add('decide', statement.at, formatStatement(statement), reason);
+}
+
+/** Removes the port of a check if lvsctl uses that port by default. */
+function omitPort(check: Draft, port: number): Draft {
+  if (check.kind !== 'map') return check;
+  return map(...check.entries.filter(({ key, draft }) => key !== 'port' || toPlainValue(draft) !== port));
+}
