@@ -40,6 +40,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['migrate'],
   ['classic-migrations'],
   ['keepalived-differential'],
+  ['keepalived-generated'],
   ['scripts'],
   ['nat-layouts'],
   ['examples-under-load'],

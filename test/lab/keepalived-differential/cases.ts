@@ -110,6 +110,17 @@ export const CASES: readonly Case[] = [
     ],
   },
   {
+    name: 'sorry-shared',
+    start: { has: ['prio 100', '-r 192.0.2.22:80', '-r 192.0.2.23:8081 -g -w 0'] },
+    steps: [
+      {
+        fault: breakApplication('192.0.2.21', '192.0.2.22'),
+        has: ['-r 192.0.2.21:80 -g -w 1', '-r 192.0.2.23:8081 -g -w 1'],
+        lacks: ['-r 192.0.2.22'],
+      },
+    ],
+  },
+  {
     name: 'quorum',
     start: { has: ['prio 100', '-r 192.0.2.22'] },
     steps: [
