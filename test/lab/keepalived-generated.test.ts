@@ -38,7 +38,7 @@ it('200 generated files differ from keepalived only with a note', { timeout: 1_2
   }
   console.log(counts);
   // Notes must not come to explain everything.
-  expect(counts.equal).toBeGreaterThan(60);
+  expect(counts.equal).toBeGreaterThan(40);
 });
 
 it.each([

@@ -167,7 +167,7 @@ describe('a keepalived pair', () => {
 
       await onBoth('mv /usr/sbin/ipvsadm /usr/sbin/ipvsadm.away');
       const fromProc = await importHosts().finally(() => onBoth('mv /usr/sbin/ipvsadm.away /usr/sbin/ipvsadm'));
-      expect(fromProc.stderr).toMatch(/Not imported:\n( {2}.*: fwmark 26: without ipvsadm.*\n){2}\S/);
+      expect(fromProc.stderr).toMatch(/Not imported:\n {2}lb1:.*: fwmark 26: without ipvsadm.*also lb2:.*\n\S/);
       expect(parse(fromProc.stdout).services['mark-26']).toMatchObject(service);
     } finally {
       await onBoth(`iptables-legacy -t mangle -D ${rule}\nipvsadm -D -f 26`);

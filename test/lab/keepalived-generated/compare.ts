@@ -8,18 +8,23 @@ const REPEATED = /has the same IPVS entry, and|to each block/;
 
 /** For each kind of fact, the `lost` notes that can explain a difference: a pattern for `what` and one for `why`. */
 const EXPLANATIONS = {
-  service: [],
+  service: [[/^persistence_granularity/]],
   server: [
     [/^(lvs_method|sorry_server|lthreshold|alpha|inhibit_on_failure|weight|hysteresis)/],
     [/./, REPEATED],
     [/./, /listed several times/],
   ],
-  thresholds: [[/^(lthreshold|alpha|inhibit_on_failure|lvs_method|weight|hysteresis)/], [/./, REPEATED]],
+  thresholds: [
+    [/./, /listed several times/],
+    [/^(lthreshold|alpha|inhibit_on_failure|lvs_method|weight|hysteresis)/],
+    [/./, REPEATED],
+  ],
   quorum: [[/^weight/], [/./, REPEATED]],
   suspend: [[/^ha_suspend/], [/./, REPEATED]],
   sorry: [[/^sorry_server$/], [/./, REPEATED]],
   command: [[/./, REPEATED]],
   check: [
+    [/./, /connects to port 0/],
     [/^(delay_|connect_timeout|retry|nb_get_retry)/, NUMBER_LIMIT],
     [/^(alpha|inhibit_on_failure)/],
     [/./, REPEATED],

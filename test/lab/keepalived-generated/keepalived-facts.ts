@@ -187,7 +187,7 @@ function listTrackers(log) {
       return instance ? `track ${instance} ${subject} weight ${clampWeight(weight)}${reverse ?? ''}` : [];
     });
   const scripts = splitAt(readSection(log, 'VRRP Scripts'), ' VRRP Script').flatMap((text) => {
-    const name = read(text, 'VRRP Script');
+    const name = read(text, 'VRRP Script').replace(':', '-');
     const users = listUsers(text, 'Tracking instances', name);
     const [interval, timeout, rise, fall] = ['Interval', 'Timeout', 'Rise', 'Fall'].map((label) =>
       readNumber(text, label),

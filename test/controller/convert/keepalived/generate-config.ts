@@ -30,7 +30,7 @@ const METHOD = [
 ];
 const SCHEDULER = ['rr', 'wrr', 'lc', 'sh', 'mh', 'RR'];
 const SERVERS = ['10.77.2.21', '10.77.2.22', '10.77.2.23', '10.77.2.24'];
-const PORTS = ['80', '80', '80', '80', '80', '8080', '8080', '80;'];
+const PORTS = ['80', '80', '80', '80', '80', '80', '80', '8080', '8080', '8080', '80;', ''];
 
 const GARP = {
   garp_master_delay: number(1, 10),
@@ -88,7 +88,7 @@ const ARGUMENTS = {
   sorry_server: ['10.77.2.9 80', '10.77.2.9 8080', '10.77.2.9', '10.77.2.21 80', '10.77.2.9 x', 'fd00::9 80'],
   protocol: ['TCP', 'TCP', 'tcp', 'UDP', 'HTTP'],
   persistence_timeout: [...number(50, 600), ''],
-  persistence_granularity: ['255.255.255.0', '255.255.0.0', 'all'],
+  persistence_granularity: ['255.255.255.0', '255.255.0.0', '255.255.255.0', 'all', '255.0.255.0'],
   ...Object.fromEntries(
     'ops sh-port sh-fallback mh-port mh-fallback flag-1 flag-2 ha_suspend sorry_server_inhibit misc_dynamic'
       .split(' ')
@@ -107,6 +107,7 @@ const ARGUMENTS = {
   virtualhost: ['a.test', 'b.test'],
   delay_loop: number(4, 10, 1.5),
   connect_timeout: number(2, 3, 0.5),
+  warmup: number(1, 3),
   delay_before_retry: number(1, 2),
   retry: number(1, 2, 3),
   nb_get_retry: number(2, 4),
@@ -123,7 +124,8 @@ const ARGUMENTS = {
 };
 
 /** Valid settings that contradict each other in a topology. Only the operator can choose between them. */
-export const OPEN_QUESTION = /without fallback refuses|of the same sync group|^mark \d+ is used by service/;
+export const OPEN_QUESTION =
+  /without fallback refuses|of the same sync group|^mark \d+ is used by service|check needs a port/;
 
 export function generateConfig(seed: number): string {
   const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 5000 });
@@ -153,7 +155,9 @@ export function generateConfig(seed: number): string {
   };
   const tools = { below, pick, some, list, block };
   const trackers = [
-    ...['alive', 'ready'].map((name) => block(`vrrp_script ${name}`, VRRP_GRAMMAR, 4, 'script "/usr/bin/test -d /"')),
+    ...['alive', 'is:ready'].map((name) =>
+      block(`vrrp_script ${name}`, VRRP_GRAMMAR, 4, 'script "/usr/bin/test -d /"'),
+    ),
     block('vrrp_track_process app', VRRP_GRAMMAR, 3, 'process app'),
   ];
   const others = [
@@ -175,14 +179,14 @@ function generateVrrp({ below, pick, some, list, block }) {
       ),
     );
   const trackers = () => [
-    ...track('track_script', ['alive', 'ready', 'unknown']),
+    ...track('track_script', ['alive', 'is:ready', 'unknown']),
     ...(below(2) ? [] : track('track_interface', ['eth0', 'eth1', 'eth1'])),
     ...(below(3) ? [] : track('track_process', ['app'])),
   ];
   const transport = () =>
     pick([
       [],
-      [],
+      some(0, 2, () => `strict_mode ${pick(SWITCH)}`),
       [`mcast_src_ip ${pick(['10.77.1.11', '10.77.1.31'])}`],
       [list('unicast_peer', ['10.77.1.12'])],
       [
@@ -197,7 +201,9 @@ function generateVrrp({ below, pick, some, list, block }) {
       8,
       'interface eth0',
       some(1, 2, (copy) => `virtual_router_id ${10 * (index + 1) + copy}${copy ? pick(['', ';', '00']) : ''}`),
-      some(1, 2, (copy) => list('virtual_ipaddress', [`10.77.1.${100 + index + 10 * copy}${pick(['', '/24'])}`])),
+      some(1, 2, (copy) =>
+        list('virtual_ipaddress', [`10.77.1.${100 + index + 10 * copy}${pick(['', '', '/24', '/24', '/24;', '/33'])}`]),
+      ),
       (grammar) => some(0, 2, () => block('authentication', grammar, 3)),
       transport(),
       trackers(),

@@ -1,6 +1,6 @@
 /**
  * Tests the keepalived import. Each folder in cases/ holds the input files, the expected topology and the expected
- * notes. The result must pass `validate`, unless it has open questions.
+ * notes. The result must pass `validate`.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -51,9 +51,9 @@ describe.each(globSync('*', { cwd: CASES }).sort())('%s', (folder) => {
     await expect(`${formatNotes(result).join('\n')}\n`).toMatchFileSnapshot(resolve(CASES, folder, 'notes.txt'));
   });
 
-  it('passes validate unless it has open questions', () => {
+  it('passes validate', () => {
     const loaded = loadTopology(result.topology?.text ?? '', `${basename(folder)}.yaml`);
-    expect('problems' in loaded).toBe(folder === 'much');
+    expect('problems' in loaded).toBe(false);
   });
 
   it('puts no password into the topology', () => {

@@ -35,12 +35,19 @@ export function isSameForwarding(one: Forwarding, other: Forwarding): boolean {
   return describe(one) === describe(other);
 }
 
-const SCHEDULER = /^(rr|wrr|lc|wlc|lblc|lblcr|sh|mh|dh|fo|ovf|sed|nq|twos)$/;
+const SCHEDULER = /^(rr|wrr|lc|wlc|lblc|lblcr|sh|mh|dh|fo|ovf|sed|nq)$/;
 
 export function parseScheduler(statement: Statement, notes: ImportNotes): string | undefined {
   const [, name = ''] = statement.words;
   if (SCHEDULER.test(name)) return name;
-  return reportIgnored(statement, 'it does not know this scheduler; its default is wlc', notes);
+  if (name !== 'twos') return reportIgnored(statement, 'it does not know this scheduler; its default is wlc', notes);
+  notes.add(
+    'lost',
+    statement.at,
+    formatStatement(statement),
+    'lvsctl does not support this scheduler; the topology has wlc',
+  );
+  return 'wlc';
 }
 
 interface TunnelOptions {

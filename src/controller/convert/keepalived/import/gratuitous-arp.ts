@@ -62,7 +62,9 @@ export function inheritGarpSettings(global: GarpSettings): GarpSettings {
 
 /** In strict mode, keepalived sends no gratuitous ARP for an advertisement with a lower priority. */
 export function buildGarpEntry(given: GarpSettings, isStrict: boolean): Entry[] {
-  const settings: GarpSettings = isStrict ? { ...given, lower_count: entry('count', 0) } : given;
+  const settings: GarpSettings = isStrict
+    ? { ...given, lower_count: entry('count', 0), lower_after: entry('after', '0s') }
+    : given;
   const directKeys = ['count', 'again_after', 'again', 'refresh', 'refresh_count', 'interval'];
   // By default, keepalived does not repeat gratuitous ARP periodically. A delay of 0 turns off its second round.
   const hasSecondRound = settings['again_after'] === undefined || toPlainValue(settings['again_after'].draft) !== '0s';

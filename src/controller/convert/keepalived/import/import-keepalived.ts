@@ -10,11 +10,12 @@ import { explainEmptyFile } from './foreign-formats.ts';
 import { type ImportNote, ImportNotes } from './import-notes.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
 import { addMarkedListeners } from './marked-listeners.ts';
-import { claimUniqueName, type ImportedDirector, inferSourceAddresses } from './merge-directors.ts';
+import { type ImportedDirector, inferSourceAddresses } from './merge-directors.ts';
 import { type ImportedTopology, markOpenQuestions } from './open-questions.ts';
 import type { IncludeResolver, SourceFile } from './preprocessor.ts';
 import { importTableServices } from './table-services.ts';
 import { buildDraft, type DraftOptions } from './topology-draft.ts';
+import { claimUniqueName } from './unique-name.ts';
 
 export interface DirectorFile {
   /** The director that the file belongs to. If null, the name is derived from the file's name or its `router_id`. */

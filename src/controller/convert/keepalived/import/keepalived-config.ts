@@ -17,6 +17,7 @@ import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts'
 import { applyGroupRules, claimMembers } from './sync-group-rules.ts';
 import type { ScriptsByName, TrackerDefinitions } from './track-blocks.ts';
 import { parseTrackProcess } from './track-process-block.ts';
+import { claimUniqueName } from './unique-name.ts';
 import { parseVirtualServer } from './virtual-server-block.ts';
 import { type KeepalivedInstance, parseInstance } from './vrrp-instance-block.ts';
 import { OWNER_PRIORITY } from './vrrp-instance-entries.ts';
@@ -66,7 +67,10 @@ export function parseKeepalivedConfig(
   readBlock(others, {}, SKIPPED_AT_TOP_LEVEL, notes);
   const globals = parseGlobalDefs(statements, host.scriptUser, notes);
   const { routerId, scriptUser } = globals;
-  const scripts = mapByName('vrrp_script', (block) => parseVrrpScript(block, scriptUser, notes));
+  const scriptNames = new Set<string>();
+  const scripts = mapByName('vrrp_script', (block) =>
+    parseVrrpScript(block, claimUniqueName(block.words[1] ?? '', 'script', scriptNames), scriptUser, notes),
+  );
   const processes = mapByName('vrrp_track_process', (block) => parseTrackProcess(block, notes));
   // keepalived looks up a tracker when it reads the name, so only the definitions above that line count.
   const selectDefinitions = (block: Statement): TrackerDefinitions => {

@@ -44,8 +44,9 @@ export function resolveListeners(
   const [, first = '', second = ''] = statement.words;
   if (first !== 'group') return parseListener(statement, statement.words.slice(1), false, notes);
   const group = groups.get(second);
-  if (group === undefined)
-    notes.add('lost', statement.at, formatStatement(statement), `virtual_server_group ${second} is not defined`);
+  const cause = group === undefined ? 'is not defined' : 'has no valid address';
+  if (!group?.length)
+    notes.add('lost', statement.at, formatStatement(statement), `virtual_server_group ${second} ${cause}`);
   return group ?? [];
 }
 

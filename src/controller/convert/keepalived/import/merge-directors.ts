@@ -1,6 +1,7 @@
 /** Matches the VRRP instances and realservers in the keepalived.conf files of several directors, and names them. */
 import type { Address } from '../../../../model/address.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
+import { claimUniqueName } from './unique-name.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
 export interface ImportedDirector {
@@ -77,21 +78,6 @@ export function inferSourceAddresses(directors: readonly ImportedDirector[]): Im
     name,
     keepalived: { ...keepalived, instances: keepalived.instances.map(addSource) },
   }));
-}
-
-/** Returns an unused name that is valid in a topology, and adds it to `taken`. */
-export function claimUniqueName(preferredName: string, fallback: string, taken: Set<string>): string {
-  const clean =
-    preferredName
-      .replaceAll(/[^A-Za-z0-9._-]/g, '-')
-      .replace(/^[^A-Za-z0-9]+/, '')
-      .slice(0, 56) || fallback;
-  for (let count = 1; ; count++) {
-    const name = count === 1 ? clean : `${clean}-${count}`;
-    if (taken.has(name)) continue;
-    taken.add(name);
-    return name;
-  }
 }
 
 export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter['sides'][number] | undefined {

@@ -1,5 +1,5 @@
 /** Converts `persistence_timeout` and `persistence_granularity` of a virtual_server (check_parser.c). */
-import { type Family, getFamily, parseAddress } from '../../../../model/address.ts';
+import { addressToBytes, type Family, getFamily, parseAddress } from '../../../../model/address.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import { formatDuration, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -47,8 +47,19 @@ export function createPersistenceHandlers(
 function parseMask(statement: Statement, notes: ImportNotes): string | undefined {
   const [, word = ''] = statement.words;
   const mask = parseAddress(word);
-  if (mask !== undefined && getFamily(mask) === 4) return mask;
-  if (!/^\d+$/.test(word)) return reportIgnored(statement, 'it expects a mask such as 255.255.255.0', notes);
+  if (mask !== undefined && getFamily(mask) === 4) {
+    const bits = [...addressToBytes(mask)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+    if (/^1+0*$/.test(bits)) return mask;
+    notes.add(
+      'lost',
+      statement.at,
+      statement.text,
+      'lvsctl needs the mask of a prefix, such as 255.255.255.0; the topology has /32',
+    );
+    return '32';
+  }
+  if (!/^([1-9]|[12]\d|3[0-2])$/.test(word))
+    return reportIgnored(statement, 'it expects a mask such as 255.255.255.0', notes);
   const reason = `keepalived reads this as an IPv4 address and not as a prefix length; the topology has the prefix /${word}`;
   notes.add('lost', statement.at, statement.text, reason);
   return word;

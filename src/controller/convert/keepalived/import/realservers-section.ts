@@ -38,7 +38,6 @@ export function buildRealserversSection(
     const isOtherAddress = !isDirector && (isLoopback || (owners.has(address) && !known.has(address)));
     const questions = [
       ...(isOtherAddress ? ['This is another address of a director, so lvsctl must not log in to it.'] : []),
-      ...(known.has(address) ? [] : [NAME_QUESTION]),
       ...askAboutGateway(gateway),
     ];
     const settings = map(
@@ -66,7 +65,6 @@ function mapDirectorAddresses(
   return new Map([...sources, ...given.map(({ address, director }) => [address, director] as const)]);
 }
 
-const NAME_QUESTION = 'DECIDE: rename rs1, rs2 and so on, or pass --name ADDRESS=NAME.';
 const GATEWAY_QUESTION = 'DECIDE: check that each address under `gateway` is the gateway of its realserver.';
 const EXTERNAL_GATEWAY_QUESTION =
   'DECIDE: NAT replies must pass the MASTER. To let lvsctl set that route, replace each `external` with a VIP.';

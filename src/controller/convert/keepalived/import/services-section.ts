@@ -3,8 +3,9 @@ import { getFamily } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, value, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { KeepalivedService } from './keepalived-service.ts';
-import { claimUniqueName, type ImportedDirector, type RealserverNames } from './merge-directors.ts';
+import type { ImportedDirector, RealserverNames } from './merge-directors.ts';
 import { mergeEntries } from './merge-entries.ts';
+import { claimUniqueName } from './unique-name.ts';
 
 const FIRST_KEYS = ['mode', 'tunnel', 'scheduler', 'one_packet', 'persistence', 'realservers'];
 
@@ -41,7 +42,7 @@ export function mergeServices(
 }
 
 function identify(service: KeepalivedService): string {
-  return service.mark === null ? service.listen.join() : `mark ${service.mark} ${isIpv6(service)}`;
+  return service.mark === null ? service.listen.toSorted().join() : `mark ${service.mark} ${isIpv6(service)}`;
 }
 
 function isIpv6({ destinations: [first] }: KeepalivedService): boolean {

@@ -27,10 +27,11 @@ export interface DraftOptions {
   readonly secrets?: 'reference' | 'text';
 }
 
-const CLUSTER_COMMENT = 'DECIDE: choose a name for the cluster. It appears in managed files and locks.';
+const CLUSTER_COMMENT = 'You can choose another name. It appears in managed files and locks.';
 const HOSTS_COMMENT =
   'DECIDE: check that SSH can reach all hosts by their names (~/.ssh/config, `ssh: { host, user }`, or -i INVENTORY).';
-const REALSERVERS_COMMENT = 'Set `managed: false` where lvsctl must not log in.';
+const REALSERVERS_COMMENT =
+  'Names are generated unless you pass --name ADDRESS=NAME. Set `managed: false` where lvsctl must not log in.';
 
 const NO_SYNC = entry(
   'sync',

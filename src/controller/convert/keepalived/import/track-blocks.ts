@@ -111,7 +111,7 @@ function parseTracker(
   if (direction === (defaults.isReversed ? 'noreverse' : 'reverse'))
     notes.add('lost', at, formatStatement(line), `lvsctl can reverse only a whole script, so ${direction} is ignored`);
   const weight = convertScriptWeight(clamp(own ?? defaults.weight, TRACKER_WEIGHTS), defaults.isReversed);
-  return { kind, name, at, weight, hasOwnWeight: own !== undefined };
+  return { kind, name: 'part' in defaults ? defaults.part.key : name, at, weight, hasOwnWeight: own !== undefined };
 }
 
 /**

@@ -4,6 +4,7 @@ import type { HostAddress } from '../../../host/facts/network.ts';
 import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { toInteger } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface VipContext {
@@ -26,7 +27,11 @@ export function parseVip(
     notes.add('lost', line.at, formatStatement(line), 'expected an IP address');
     return undefined;
   }
-  const text = bits === undefined || Number(bits) === getHostPrefix(address) ? address : `${address}/${Number(bits)}`;
+  const hostPrefix = getHostPrefix(address);
+  const prefix = toInteger(bits ?? '', { range: [0, hostPrefix] }) ?? hostPrefix;
+  if (bits !== undefined && bits !== String(prefix))
+    notes.add('decide', line.at, formatStatement(line), `the prefix is imported as /${prefix}, as keepalived reads it`);
+  const text = prefix === hostPrefix ? address : `${address}/${prefix}`;
   const settings = parseOptions(line, notes);
   if (/\bdev lo\b/.test(rest.join(' ')))
     notes.add(
@@ -46,7 +51,9 @@ function parseOptions(line: Statement, notes: ImportNotes): Entry[] {
   const rest = line.words.slice(1);
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const key = Object.hasOwn(VIP_KEYS, word) ? VIP_KEYS[word] : undefined;
-    if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest.shift() ?? ''), line.at));
+    if (key === 'scope' && !/^(global|link|host)$/.test(rest[0] ?? ''))
+      notes.add('lost', line.at, formatStatement(line), `lvsctl does not support the scope ${rest.shift()}`);
+    else if (key !== undefined) settings.push(entry(key, escapeSecretSyntax(rest.shift() ?? ''), line.at));
     else if (word === 'no_track') settings.push(entry(word, true, line.at));
     else if (UNSUPPORTED_OPTION.test(word))
       notes.add('lost', line.at, formatStatement(line), `the option ${word} is not supported by lvsctl`);

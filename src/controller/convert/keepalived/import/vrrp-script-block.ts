@@ -28,9 +28,13 @@ export interface KeepalivedScript {
 const ANY_NUMBER = { range: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] } as const;
 const KEY_ORDER = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
 
-/** Returns undefined if the block has no command. keepalived ignores such a block. */
+/**
+ * Returns undefined if the block has no command. keepalived ignores such a block.
+ * @param name - the name of the script in the topology
+ */
 export function parseVrrpScript(
   statement: Statement,
+  name: string,
   defaultUser: Entry,
   notes: ImportNotes,
 ): KeepalivedScript | undefined {
@@ -73,7 +77,7 @@ export function parseVrrpScript(
   const run = parts.get('run');
   if (run === undefined) return reportIgnored(statement, 'it has no `script`', notes);
   const ordered = [...KEY_ORDER.map((key) => parts.get(key) ?? null), ...buildRunAsEntries(owner, [run], notes)];
-  return { weight, isReversed, part: entry(statement.words[1] ?? '', map(...ordered), statement.at) };
+  return { weight, isReversed, part: entry(name, map(...ordered), statement.at) };
 }
 
 function readScriptDuration(line: Statement, notes: ImportNotes): number | undefined {

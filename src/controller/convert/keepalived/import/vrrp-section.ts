@@ -3,15 +3,11 @@
 import type { Address } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
-import {
-  claimUniqueName,
-  findHighestPrioritySide,
-  type ImportedDirector,
-  type VirtualRouter,
-} from './merge-directors.ts';
+import { findHighestPrioritySide, type ImportedDirector, type VirtualRouter } from './merge-directors.ts';
 import { mergeEntries, sortPerDirectorLast } from './merge-entries.ts';
 import { keepNotifyName } from './notify-commands.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
+import { claimUniqueName } from './unique-name.ts';
 import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 import type { VrrpSecrets } from './vrrp-secrets.ts';
 
