@@ -211,7 +211,7 @@ describe('a sorry server that is also a realserver', () => {
     for (const server of servers.slice(1)) server.behaviour = 'fail';
     await eventually(() => agent.weights()).toBe('127.0.0.22:80=1');
     await agent.request('POST', '/v1/drain', { realservers: ['web2'], owner: 'x' });
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
+    await eventually(() => agent.weights()).toBe('127.0.0.22:80=0 127.0.0.21:80=1 127.0.0.23:80=0');
     expect((await policy()).sorry).toBe('down');
   });
 
