@@ -12,7 +12,8 @@ export function createProgramStream(session: Session, launched: LaunchedProgram)
       channel.resume();
     },
     write: (chunk, _encoding, done) => {
-      channel.write(chunk, done);
+      // A write fails only if the program has ended, and its exit gives the better error.
+      channel.write(chunk, () => done());
     },
     final: (done) => {
       channel.end();
