@@ -154,7 +154,7 @@ function listNotifyCommands(text, name) {
 function listInstance(text, all) {
   const name = read(text, 'VRRP Instance');
   const group = read(text, 'Sync group');
-  // A group preempts only if all members do. keepalived-behaviour.test.ts confirms that.
+  // A group preempts only if all members do. keepalived-generated.test.ts confirms that.
   const members = all.filter((other) => other === text || (group && read(other, 'Sync group') === group));
   const preempts = members.every((member) => read(member, 'Preempt') === 'enabled');
   const delay = Math.max(...members.map((member) => toMs(readNumber(member, 'Preempt delay'))));
