@@ -69,6 +69,10 @@ export function isLinkLocal(address: Address): boolean {
   return /^fe[89ab][0-9a-f]:/.test(address);
 }
 
+export function isMulticast(address: Address): boolean {
+  return isInNetwork(address, '224.0.0.0' as Address, 4) || isInNetwork(address, 'ff00::' as Address, 8);
+}
+
 /** Whether `address` is in `network`/`prefixLength`. Always false if the families differ. */
 export function isInNetwork(address: Address, network: Address, prefixLength: number): boolean {
   if (getFamily(address) !== getFamily(network)) return false;

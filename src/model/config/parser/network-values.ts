@@ -42,6 +42,11 @@ export const interfaceName: ValueParser<string> = text(
   /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,
 );
 
+export const virtualInterfaceName: ValueParser<string> = text(
+  'an interface name of at most 15 letters, digits, . _ or -',
+  /^(?!(?:all|default|lo)$)\w[\w.-]{0,14}$/,
+);
+
 export const port: ValueParser<number> = integer(1, 65535, 'a port from 1 to 65535');
 
 const LISTENER = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp|sctp))?$/i;

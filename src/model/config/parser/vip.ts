@@ -22,6 +22,8 @@ const addressOrPrefix: ValueParser<AddressWithPrefix> = scalar(
   },
 );
 
+export const addressLabel: ValueParser<string> = text('a label of at most 15 characters', /^[^\s/]{1,15}$/);
+
 function toDefaultVip(prefixed: AddressWithPrefix): VipConfig {
   return { ...prefixed, interface: null, label: null, scope: 'global', broadcast: null };
 }
@@ -40,7 +42,7 @@ const fullVip = mapped(
       'eth0',
     ),
     label: optional(
-      text('a label of at most 15 characters', /^[^\s/]{1,15}$/),
+      addressLabel,
       'none',
       'The label of the VIP, which `ip addr` shows next to the address (IPv4 only).',
       '"eth0:web"',

@@ -12,7 +12,7 @@ interface HostPort {
   readonly port: number | undefined;
 }
 
-const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', { type: 'string' }, (raw) => {
+export const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', { type: 'string' }, (raw) => {
   const [, ipv6Host, otherHost, portText] =
     /^(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9._-]+))(?::(\d{1,5}))?$/.exec(raw.source) ?? [];
   const host = ipv6Host ?? otherHost;
@@ -20,7 +20,8 @@ const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', { type:
   return { host, port: portText === undefined ? undefined : Number(portText) };
 });
 
-const mailbox = text('an email address', /^[^\s@<>]+@[^\s@<>]+$/);
+export const heloName = text('a host name', /^[A-Za-z0-9.[\]:-]+$/);
+export const mailbox = text('an email address', /^[^\s@<>]+@[^\s@<>]+$/);
 const headerName = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);
 
 const smtp = record('mail server settings', {
@@ -31,12 +32,7 @@ const smtp = record('mail server settings', {
   ),
   from: required(mailbox, 'The sender address of alert emails.', 'lvs@example.com'),
   to: required(list(mailbox, 1), 'The recipients of alert emails.', '[ops@example.com]'),
-  helo: optional(
-    text('a host name', /^[A-Za-z0-9.[\]:-]+$/),
-    "the director's name",
-    'The host name to send in the SMTP HELO command.',
-    'lb.example.com',
-  ),
+  helo: optional(heloName, "the director's name", 'The host name to send in the SMTP HELO command.', 'lb.example.com'),
   tls: defaulted(
     oneOf('required', 'starttls', 'none'),
     'starttls',

@@ -26,7 +26,7 @@ import { tcpCheck } from './tcp-check.ts';
 import { tlsFields } from './tls-check.ts';
 import { udpCheck } from './udp-check.ts';
 
-const domainName = text(
+export const domainName = text(
   'a domain name of at most 253 characters (1 to 63 in each label), or . for the root',
   /^(?!.{255})(?:\.|(?:[!-\-/-[\]-~]{1,63}\.){0,126}[!-\-/-[\]-~]{1,63}\.?)$/,
 );

@@ -9,7 +9,7 @@ import { commonCheckFields } from './check-timing-and-target.ts';
 /** The largest payload of a UDP datagram: 65535 bytes minus the UDP header. */
 export const MAX_DATAGRAM_BYTES = 65_527;
 
-const hexPattern = text(
+export const hexPattern = text(
   'up to 1000 bytes as pairs of hexadecimal digits, with x for any digit',
   /^(?:[0-9a-fA-FxX]{2}){1,1000}$/,
 );

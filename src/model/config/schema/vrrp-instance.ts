@@ -13,8 +13,8 @@ import {
   strictList,
   type ValueParser,
 } from '../parser/combinators.ts';
-import { address, interfaceName } from '../parser/network-values.ts';
-import { duration, flag, integer, name, oneOf, text } from '../parser/scalars.ts';
+import { address, interfaceName, virtualInterfaceName } from '../parser/network-values.ts';
+import { duration, flag, integer, name, oneOf } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
 import { vip } from '../parser/vip.ts';
 import { garp } from './gratuitous-arp.ts';
@@ -180,7 +180,7 @@ export const instance = record('a VRRP instance', {
         'true',
       ),
       name: optional(
-        text('an interface name of at most 15 letters, digits, . _ or -', /^(?!(?:all|default|lo)$)\w[\w.-]{0,14}$/),
+        virtualInterfaceName,
         'vrrp.VRID, or vrrp6.VRID for IPv6',
         'The name of the interface that has the virtual MAC.',
         'front0',

@@ -1,5 +1,5 @@
 /** Validation rules for VRRP instances. */
-import { getFamily, isInNetwork, isLinkLocal, parseAddress } from '../../address.ts';
+import { getFamily, isLinkLocal, isMulticast } from '../../address.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../hmac-key.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
@@ -120,15 +120,6 @@ function checkTransport(instance: InstanceConfig, reportKey: KeyReporter): void 
   if (checksum === 'plain' && family === 6) {
     reportKey('checksum', 'with IPv6 the VRRP checksum must include the pseudo-header', { expected: 'pseudo-header' });
   }
-}
-
-const MULTICAST_V4 = parseAddress('224.0.0.0');
-const MULTICAST_V6 = parseAddress('ff00::');
-
-function isMulticast(address: InstanceConfig['multicastGroup']): boolean {
-  const isIn = (network: typeof MULTICAST_V4, length: number) =>
-    network !== undefined && isInNetwork(address, network, length);
-  return isIn(MULTICAST_V4, 4) || isIn(MULTICAST_V6, 8);
 }
 
 function checkInstances({ config, report }: RuleContext): void {

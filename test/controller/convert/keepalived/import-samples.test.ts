@@ -188,7 +188,7 @@ describe('a setting that keeps its meaning', () => {
 describe('a setting that the topology cannot express as it is', () => {
   it.each([
     ['script-fall', /script ".*"/, 'script ./check', { scripts: { alive: { run: ['./check'] } } }],
-    ['several-urls', 'path /b', 'path b', { services: { http: { checks: [{}, { http: 'b' }, {}] } } }],
+    ['script-fall', 'user root', 'user a@b', { scripts: { alive: { user: 'a@b' } } }],
   ])('%s with an invalid value is kept as an open question, and the topology is refused', (name, from, to, kept) => {
     const { yaml, text, required } = importSample(name, (original) => original.replace(from, to));
     expect(yaml).toMatchObject(kept);

@@ -1,7 +1,9 @@
 /** Converts the `authentication { … }` block of a `vrrp_instance`. */
+
 import type { Origin } from '../../editable-yaml-tree.ts';
 import { getBlockStatements } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { reportIgnored } from './numbers.ts';
 import type { Statement } from './statement-parser.ts';
 
 export interface Authentication {
@@ -25,6 +27,8 @@ export function parseAuthentication(blocks: readonly Statement[], notes: ImportN
   for (const line of blocks.flatMap(getBlockStatements)) {
     const [keyword = '', argument = ''] = line.words;
     if (keyword === 'auth_pass' || /^(PASS|AH)$/.test(argument)) settings.set(keyword, argument);
+    // The note shows no argument, because that could be a misplaced password.
+    else reportIgnored({ ...line, words: [keyword] }, 'it expects PASS or AH in capital letters', notes);
   }
   const type = settings.get('auth_type');
   const password = settings.get('auth_pass');

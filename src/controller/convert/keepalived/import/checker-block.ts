@@ -1,19 +1,17 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
 
-import { type Draft, type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import {
-  escapeSecretSyntax,
-  getBlockStatements,
-  type KeywordHandlers,
-  parseAddressArgument,
-  readBlock,
-} from './block-reader.ts';
+import { type Address, getFamily } from '../../../../model/address.ts';
+import { domainName } from '../../../../model/config/schema/health-check.ts';
+import { hostName } from '../../../../model/config/schema/http-check.ts';
+import { type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
+import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';
 import { createScriptTimeoutHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { PORT, readInteger, readSwitch, reportIgnored, UINT_MAX } from './numbers.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { readText } from './text-values.ts';
 import { buildUdpEntries, UDP_KEYWORDS, type UdpStatements } from './udp-checker.ts';
 import { parseUrl, parseVirtualHost } from './url-block.ts';
 
@@ -24,6 +22,7 @@ export interface InheritedCheckSettings {
   readonly serviceTiming: Timing;
   readonly virtualhost: Entry | null;
   readonly scriptUser: Entry;
+  readonly address: Address;
   /** The port of the real_server, or 0. */
   readonly port: number;
   /** The last `connect_timeout` above the checker. SMTP_CHECK does not inherit a later one (check_smtp.c). */
@@ -35,7 +34,11 @@ interface CheckerState {
   virtualhost: Entry | null;
   port: number;
   connect: Entry | null;
-  readonly from: Map<string, Entry>;
+  /** The address to which the check connects. */
+  address: Address;
+  /** The `bindto` statements. */
+  readonly sources: { readonly statement: Statement; readonly address: Address }[];
+  sourcePort: Entry | null;
   readonly more: Map<string, Entry>;
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
@@ -64,8 +67,10 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     virtualhost: inherited.virtualhost,
     port: inherited.port,
     connect: null,
+    address: inherited.address,
     argument: null,
-    from: new Map(),
+    sources: [],
+    sourcePort: null,
     more: new Map(),
     sni: false,
     user: inherited.scriptUser,
@@ -82,19 +87,34 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
   const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK';
   if (hasPort && state.port === 0 && checks.length > 0)
     notes.add('lost', statement.at, formatStatement(statement), NO_PORT_REASON);
+  const from = [buildSourceAddress(state, notes), hasPort ? state.sourcePort : null];
   return checks.map((head) =>
     map(
       ...head,
       hasPort && state.port !== 0 ? entry('port', state.port, statement.at) : null,
       state.connect === null ? null : entry('connect', map(state.connect), statement.at),
-      state.from.size === 0 ? null : entry('from', map(...state.from.values()), statement.at),
+      from.some(Boolean) ? entry('from', map(...from), statement.at) : null,
       ...resolveTiming(keyword, state.timing, inherited.serviceTiming, statement.at),
     ),
   );
 }
 
+/** keepalived ignores a `bindto` of the other address family. In SMTP_CHECK it uses it, and the check always fails. */
+function buildSourceAddress({ sources, address: target }: CheckerState, notes: ImportNotes): Entry | null {
+  const unusable = sources.filter(({ address }) => getFamily(address) !== getFamily(target));
+  for (const { statement } of unusable)
+    notes.add(
+      'lost',
+      statement.at,
+      formatStatement(statement),
+      `the check connects to ${target}, which has the other address family`,
+    );
+  const last = sources.at(-1);
+  return last === undefined || unusable.includes(last) ? null : entry('address', last.address, last.statement.at);
+}
+
 const NO_PORT_REASON =
-  'without a port in the real_server or connect_port, keepalived connects to port 0 and the check fails; lvsctl uses the port of the service';
+  'without a port in the real_server or connect_port, keepalived connects to port 0 and the check fails; the topology checks a port of the service, or the usual port';
 
 /** A repeated keyword replaces the earlier value. */
 function put(entries: Map<string, Entry>, found: Entry): void {
@@ -109,15 +129,15 @@ function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordH
     },
     connect_ip: (statement) => {
       const address = parseAddressArgument(statement, notes);
-      if (address !== undefined) state.connect = entry('address', address, statement.at);
+      if (address !== undefined) Object.assign(state, { address, connect: entry('address', address, statement.at) });
     },
     bindto: (statement) => {
       const address = parseAddressArgument(statement, notes);
-      if (address !== undefined) put(state.from, entry('address', address, statement.at));
+      if (address !== undefined) state.sources.push({ statement, address });
     },
     bind_port: (statement) => {
       const port = readInteger(statement, PORT, notes);
-      if (port !== undefined) put(state.from, entry('port', port, statement.at));
+      if (port !== undefined) state.sourcePort = entry('port', port, statement.at);
     },
     fwmark: (statement) => {
       const mark = readInteger(statement, { range: [0, UINT_MAX] }, notes);
@@ -128,25 +148,27 @@ function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordH
 }
 
 function createKindHandlers(keyword: string, state: CheckerState, notes: ImportNotes): KeywordHandlers {
-  const text = (key: string) => (statement: Statement) => {
-    put(state.more, entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at));
-  };
   const handlersByKind: Readonly<Record<string, KeywordHandlers>> = {
     HTTP_GET: {
       url: (statement) => void state.urls.push(statement),
       virtualhost: (statement) => {
-        state.virtualhost = parseVirtualHost(statement);
+        state.virtualhost = parseVirtualHost(statement, notes);
       },
       nb_get_retry: createTimingHandlers(state, 'checker', notes).retry,
     },
-    SMTP_CHECK: { helo_name: text('helo') },
+    SMTP_CHECK: {
+      helo_name: (statement) => {
+        const helo = readText('helo', hostName, statement, notes);
+        if (helo !== null) put(state.more, helo);
+      },
+    },
     DNS_CHECK: {
       name: (statement) => {
-        const [, name = '.'] = statement.words;
+        const [, name = ''] = statement.words;
         if (state.argument !== null) reportIgnored(statement, 'it uses only the first name', notes);
         else if (/^\..|^.\.|\.\./.test(name))
           reportIgnored(statement, 'it rejects an empty label, and a first label of one letter', notes);
-        else state.argument = { kind: 'value', value: escapeSecretSyntax(name) };
+        else state.argument = readText('dns', domainName, statement, notes)?.draft ?? value('.');
       },
       type: (statement) => {
         const type = (statement.words[1] ?? '').toUpperCase();
@@ -174,8 +196,8 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       const isOn = readSwitch(statement, notes);
       if (isOn === false || (isOn && typeof state.sni === 'boolean')) state.sni = isOn;
     },
-    sni_name: ({ words: [, name], at }) => {
-      state.sni = name === undefined || entry('sni', escapeSecretSyntax(name), at);
+    sni_name: (statement) => {
+      state.sni = statement.words.length === 1 || (readText('sni', hostName, statement, notes) ?? false);
     },
   };
   return keyword === 'SSL_GET' ? { ...handlersByKind['HTTP_GET'], ...ssl } : (handlersByKind[keyword] ?? {});

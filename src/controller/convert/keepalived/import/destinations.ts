@@ -1,6 +1,8 @@
 /** Converts the realservers of one or more virtual_server blocks into the entries of one service. */
+
 import type { Address } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, map, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
+import { adaptCheckTarget, type CheckContext } from './check-target.ts';
 import { isSameForwarding } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { RealServer, RealServerPolicy } from './real-server-block.ts';
@@ -15,15 +17,13 @@ export interface KeepalivedDestination {
   readonly policy: RealServerPolicy;
 }
 
-/**
- * The method of the first realserver applies to all of them.
- * @param ports - the ports of the service's listeners, without duplicates
- */
+/** The method of the first realserver applies to all of them. */
 export function buildDestinations(
   servers: readonly RealServer[],
-  ports: readonly number[],
+  service: CheckContext,
   notes: ImportNotes,
 ): KeepalivedDestination[] {
+  const { ports } = service;
   const [first] = servers;
   if (first === undefined) return [];
   const isNat = first.forwarding.mode === 'nat';
@@ -48,7 +48,8 @@ export function buildDestinations(
       ...(weight === 1 ? [] : [entry('weight', weight, at)]),
       ...thresholds,
     ];
-    return { at, address, parts, checks: server.checks.map((check) => omitPort(check, port)), policy };
+    const checks = server.checks.map((check) => adaptCheckTarget(check, port, service, notes));
+    return { at, address, parts, checks, policy };
   });
 }
 
@@ -80,10 +81,4 @@ function reportIgnoredPort({ statement, port }: RealServer, ports: readonly numb
   if (port === 0 || others.length === 0) return;
   const reason = `only NAT can change the port, so clients reach port ${others.join(', ')}, as with keepalived`;
   notes.add('decide', statement.at, formatStatement(statement), reason);
-}
-
-/** Removes the port of a check if lvsctl uses that port by default. */
-function omitPort(check: Draft, port: number): Draft {
-  if (check.kind !== 'map') return check;
-  return map(...check.entries.filter(({ key, draft }) => key !== 'port' || toPlainValue(draft) !== port));
 }

@@ -1,5 +1,6 @@
 /** Converts the `global_defs { … }` blocks. */
 
+import { getFamily, isMulticast } from '../../../../model/address.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
   formatDuration,
@@ -78,7 +79,10 @@ export function parseGlobalDefs(
 function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers {
   const setMulticastGroup = (family: 4 | 6) => (statement: Statement) => {
     const address = parseAddressArgument(statement, notes);
-    if (address !== undefined) state.multicastGroup[family] = entry('multicast_group', address, statement.at);
+    if (address === undefined) return;
+    if (getFamily(address) !== family || !isMulticast(address))
+      reportIgnored(statement, `it expects an IPv${family} multicast address`, notes);
+    else state.multicastGroup[family] = entry('multicast_group', address, statement.at);
   };
   const timeouts = new Map<string, Entry>();
   const setFlush = (key: string) => (statement: Statement) => state.ipvs.set(key, entry(key, 'flush', statement.at));

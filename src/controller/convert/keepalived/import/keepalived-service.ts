@@ -10,7 +10,7 @@ import { formatOrigin, type ImportNotes } from './import-notes.ts';
 import type { KeepalivedListener } from './listen-addresses.ts';
 import { NotifyCommands } from './notify-commands.ts';
 import { reportIgnored } from './numbers.ts';
-import { buildFailurePolicy, convertRealserverCommands } from './service-policy.ts';
+import { buildFailurePolicy, buildSchedulerEntry, convertRealserverCommands } from './service-policy.ts';
 import { buildSorryEntry } from './sorry-server.ts';
 import { formatStatement } from './statement-parser.ts';
 import type { VirtualServer } from './virtual-server-block.ts';
@@ -42,7 +42,8 @@ export function buildServices(
   vips: ReadonlySet<Address>,
   notes: ImportNotes,
 ): KeepalivedService[] {
-  return planServices(blocks).map((plan) => buildService(plan, vips, notes));
+  const marks = new Set(blocks.flatMap(({ listeners }) => listeners.flatMap(({ mark }) => mark ?? [])));
+  return planServices(blocks).map((plan) => buildService(plan, { vips, marks }, notes));
 }
 
 export function formatListen(
@@ -73,7 +74,11 @@ function planServices(blocks: readonly VirtualServer[]): ServicePlan[] {
   });
 }
 
-function buildService(plan: ServicePlan, vips: ReadonlySet<Address>, notes: ImportNotes): KeepalivedService {
+function buildService(
+  plan: ServicePlan,
+  { vips, marks }: { readonly vips: ReadonlySet<Address>; readonly marks: ReadonlySet<number> },
+  notes: ImportNotes,
+): KeepalivedService {
   const { listeners, first, later } = plan;
   const { statement, protocol, scriptUser } = first;
   const { at } = statement;
@@ -85,7 +90,7 @@ function buildService(plan: ServicePlan, vips: ReadonlySet<Address>, notes: Impo
   const commands = new NotifyCommands(scriptUser, notes);
   for (const line of first.quorumCommands) commands.add(line.words[0] === 'quorum_up' ? 'up' : 'down', line, 'quorum');
   const destinations = convertRealserverCommands(
-    buildDestinations(servers, ports, notes),
+    buildDestinations(servers, { ports, marks }, notes),
     { scriptUser, commands },
     notes,
   );
@@ -97,9 +102,10 @@ function buildService(plan: ServicePlan, vips: ReadonlySet<Address>, notes: Impo
   const parts = [
     entry('mode', forwarding.mode, forwarding.at),
     ...(forwarding.mode === 'tun' && forwarding.tunnel ? [entry('tunnel', forwarding.tunnel, forwarding.at)] : []),
+    ...buildSchedulerEntry(first.scheduler, destinations, notes),
     ...first.scheduling,
     ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
-    ...buildFailurePolicy(destinations, first.usesHashing, at, notes),
+    ...buildFailurePolicy(destinations, first.scheduler, at, notes),
     ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
     ...buildSorryEntry(
       first.sorry,

@@ -1,10 +1,12 @@
 /** Converts the mail settings of `global_defs` to `alerts.smtp`. */
 
+import { heloName, mailbox, mailServer } from '../../../../model/config/schema/alerts.ts';
 import { type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { readSwitch, toSwitch } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { checkText, readText } from './text-values.ts';
 
 export const MAIL_KEYWORDS: readonly string[] = [
   'notification_email',
@@ -28,21 +30,27 @@ export function buildAlertsSection(
 ): Entry[] {
   const [, from, server, helo] = MAIL_KEYWORDS.map((keyword) => settings.findLast(({ words }) => words[0] === keyword));
   const lists = settings.filter(({ words }) => words[0] === 'notification_email');
-  const to = lists.flatMap(getBlockStatements).flatMap(({ words }) => words);
-  if (server === undefined || to.length === 0 || !sendsMail(settings, statements)) {
+  const recipients = lists.flatMap(getBlockStatements);
+  if (server === undefined || recipients.length === 0 || !sendsMail(settings, statements)) {
     for (const unused of settings.filter(({ words }) => MAIL_KEYWORDS.includes(words[0] ?? '')))
       notes.add('harmless', unused.at, formatStatement(unused), 'keepalived sends no mail with this configuration');
     return [];
   }
-  reportUnwantedMail(settings, statements, notes);
   const { at } = server;
   const [, host = '', port = '25'] = server.words;
-  const sender = from?.words[1] ?? 'root';
+  const endpoint = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const to = recipients.flatMap((line) =>
+    line.words.flatMap((word) => toMailbox(word, { ...line, words: ['notification_email', word] }, notes) ?? []),
+  );
+  if (!checkText(mailServer, endpoint, server, notes) || to.length === 0) return [];
+  reportUnwantedMail(settings, statements, notes);
+  const sender = from && toMailbox(from.words[1] ?? '', from, notes);
+  const isComplete = sender !== undefined && from?.words[1]?.includes('@');
   const smtp = map(
-    entry('server', escapeSecretSyntax(`${host.includes(':') ? `[${host}]` : host}:${port}`), at),
-    entry('from', toMailbox(sender), from?.at ?? at, sender.includes('@') ? null : SENDER_COMMENT),
-    entry('to', values(to.map(toMailbox), lists[0]?.at ?? at), at),
-    toTextEntry('helo', helo),
+    entry('server', endpoint, at),
+    entry('from', sender ?? 'root@localhost', from?.at ?? at, isComplete ? null : SENDER_COMMENT),
+    entry('to', values(to, lists[0]?.at ?? at), at),
+    helo === undefined ? null : readText('helo', heloName, helo, notes),
     entry('tls', 'none', at, TLS_COMMENT),
   );
   return [entry('alerts', map(entry('smtp', smtp, at)), at)];
@@ -55,8 +63,9 @@ export function createMailSwitchHandlers(notes: ImportNotes): KeywordHandlers {
 }
 
 /** An address without a domain names a local user of the mail server. */
-function toMailbox(text: string): string {
-  return /^[\w.-]+$/.test(text) ? `${text}@localhost` : escapeSecretSyntax(text);
+function toMailbox(word: string, statement: Statement, notes: ImportNotes): string | undefined {
+  if (/^[\w.-]+$/.test(word)) return `${word}@localhost`;
+  return checkText(mailbox, word, statement, notes) ? escapeSecretSyntax(word) : undefined;
 }
 
 /** Whether `global_defs` turns on mail about all instances and sync groups. */
@@ -80,10 +89,6 @@ export function buildAlertEntry(
 ): Entry[] {
   const isAlerting = isOn(findSwitch(getBlockStatements(block), 'smtp_alert'), mailsAboutVrrp);
   return isAlerting || !sections.some(({ key }) => key === 'alerts') ? [] : [entry('alert', false, block.at)];
-}
-
-function toTextEntry(key: string, statement: Statement | undefined): Entry | null {
-  return statement === undefined ? null : entry(key, escapeSecretSyntax(statement.words[1] ?? ''), statement.at);
 }
 
 function selectBlocks(statements: readonly Statement[], ...keywords: readonly string[]): Statement[] {

@@ -93,15 +93,14 @@ export function parseRealServers(
         statement,
         address,
         port,
-        ...buildSettings(statement, port, state, service, notes),
+        ...buildSettings({ statement, address, port }, state, service, notes),
       });
   }
   return [...kept.values()];
 }
 
 function buildSettings(
-  server: Statement,
-  port: number,
+  { statement: server, address, port }: Pick<RealServer, 'statement' | 'address' | 'port'>,
   state: ServerState,
   service: ParentService,
   notes: ImportNotes,
@@ -109,7 +108,14 @@ function buildSettings(
   const { timing, virtualhost, weight, policy } = state;
   if (policy.notifyUp !== null && !policy.startsDown)
     notes.add('decide', policy.notifyUp.at, 'notify_up', NOTIFY_UP_REASON);
-  const inherited = { timing, serviceTiming: service.timing, virtualhost, scriptUser: service.scriptUser, port };
+  const inherited = {
+    timing,
+    serviceTiming: service.timing,
+    virtualhost,
+    scriptUser: service.scriptUser,
+    address,
+    port,
+  };
   const checks = state.checkers.flatMap(({ statement, timeoutAbove }) =>
     parseChecker(statement, { ...inherited, timeoutAbove }, notes),
   );
@@ -183,7 +189,7 @@ function readServerBlock(server: ServerStatement, service: ParentService, notes:
     uthreshold: setThreshold('upper'),
     lthreshold: setThreshold('lower'),
     virtualhost: (line) => {
-      state.virtualhost = parseVirtualHost(line);
+      state.virtualhost = parseVirtualHost(line, notes);
     },
     notify_up: setCommand('notifyUp'),
     notify_down: setCommand('notifyDown'),

@@ -6,7 +6,7 @@ import { getBlockStatements, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { clamp, readInteger, reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
-import { type KeepalivedProcess, TRACKER_WEIGHT } from './track-process-block.ts';
+import { type KeepalivedProcess, readWeightOption, TRACKER_WEIGHT } from './track-process-block.ts';
 import type { KeepalivedScript } from './vrrp-script-block.ts';
 
 export type ScriptsByName = ReadonlyMap<string, KeepalivedScript | undefined>;
@@ -55,9 +55,11 @@ export function createTrackHandlers(
   };
 }
 
-function isSameObject(one: KeepalivedTracker, other: KeepalivedTracker): boolean {
+export function isSameObject(one: KeepalivedTracker, other: KeepalivedTracker): boolean {
   return one.kind === other.kind && one.name === other.name;
 }
+
+const DIRECTIONS = ['reverse', 'noreverse'];
 
 function hasValidOptions(line: Statement, notes: ImportNotes): boolean {
   const [, option, weight] = line.words;
@@ -72,7 +74,7 @@ function parseProcessTracker(
   notes: ImportNotes,
 ): KeepalivedTracker | undefined {
   const { at } = line;
-  const [name = '', option, , direction] = line.words;
+  const [name = '', option] = line.words;
   const process = processes.get(name);
   if (process === undefined) {
     const reason = 'no earlier vrrp_track_process with a process has this name, so keepalived ignores this line too';
@@ -80,6 +82,7 @@ function parseProcessTracker(
     return undefined;
   }
   if (!hasValidOptions(line, notes)) return undefined;
+  const direction = readWeightOption(line, 3, DIRECTIONS, notes);
   const given = (option === undefined ? undefined : readInteger(line, TRACKER_WEIGHT, notes, 2)) ?? process.weight;
   const isReversed = direction === 'reverse' || (process.isReversed && direction !== 'noreverse');
   const weight = convertScriptWeight(clamp(given, TRACKER_WEIGHTS), isReversed);
@@ -95,7 +98,7 @@ function parseTracker(
   notes: ImportNotes,
 ): KeepalivedTracker | undefined {
   const { at } = line;
-  const [name = '', option, , direction] = line.words;
+  const [name = '', option] = line.words;
   const defaults = kind === 'scripts' ? scripts.get(name) : { weight: 0, isReversed: false };
   if (defaults === undefined) {
     notes.add(
@@ -107,6 +110,7 @@ function parseTracker(
     return undefined;
   }
   if (!hasValidOptions(line, notes)) return undefined;
+  const direction = readWeightOption(line, 3, DIRECTIONS, notes);
   const own = option === undefined ? undefined : readInteger(line, TRACKER_WEIGHT, notes, 2);
   if (direction === (defaults.isReversed ? 'noreverse' : 'reverse'))
     notes.add('lost', at, formatStatement(line), `lvsctl can reverse only a whole script, so ${direction} is ignored`);

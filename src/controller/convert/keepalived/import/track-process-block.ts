@@ -34,6 +34,23 @@ interface ProcessState {
 
 export const TRACKER_WEIGHT: NumberRule = { range: [-254, 254] };
 
+/**
+ * Reads the word after a weight. Returns undefined if there is none, or if keepalived ignores it.
+ * @param known - the words that keepalived accepts there
+ */
+export function readWeightOption(
+  line: Statement,
+  index: number,
+  known: readonly string[],
+  notes: ImportNotes,
+): string | undefined {
+  const word = line.words[index];
+  if (word === undefined || known.includes(word)) return word;
+  const reason = `keepalived also ignores '${word}', because it expects ${known.join(' or ')} after a weight`;
+  notes.add('decide', line.at, formatStatement(line), reason);
+  return undefined;
+}
+
 const MATCHES = new Map([
   [undefined, 'exact'],
   ['partial', 'leading'],
@@ -72,8 +89,9 @@ function createHandlers(state: ProcessState, notes: ImportNotes): KeywordHandler
       for (const key of keys) state[key] = ms ?? state[key];
     };
   return {
-    process: ({ words }) => {
-      state.command ??= words.slice(1).map(escapeSecretSyntax);
+    process: (line) => {
+      if (state.command === undefined) state.command = line.words.slice(1).map(escapeSecretSyntax);
+      else reportIgnored(line, 'it uses only the first process', notes);
     },
     param_match: (line) => {
       const match = [...MATCHES].find(([word]) => word === line.words[1])?.[1];
@@ -87,7 +105,7 @@ function createHandlers(state: ProcessState, notes: ImportNotes): KeywordHandler
       if (state.weight !== 0) return reportIgnored(line, 'it uses only the first weight', notes);
       const weight = readInteger(line, TRACKER_WEIGHT, notes);
       state.weight = weight ?? 0;
-      state.isReversed ||= weight !== undefined && line.words[2] === 'reverse';
+      state.isReversed ||= weight !== undefined && readWeightOption(line, 2, ['reverse'], notes) !== undefined;
     },
     quorum: (line) => {
       const quorum = readInteger(line, { range: [1, 65_535] }, notes) ?? state.quorum;

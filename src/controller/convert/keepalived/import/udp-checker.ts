@@ -1,10 +1,13 @@
 /** Converts the payload and the reply conditions of a `UDP_CHECK` (check_udp.c). */
 
-import { MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
+import type { ValueParser } from '../../../../model/config/parser/combinators.ts';
+import { hex } from '../../../../model/config/schema/check-payload.ts';
+import { hexPattern, MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type NumberRule, readInteger } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { isAccepted } from './text-values.ts';
 
 export const UDP_KEYWORDS = ['payload', 'require_reply', 'min_reply_length', 'max_reply_length'] as const;
 
@@ -18,8 +21,8 @@ const LENGTH: NumberRule = { range: [0, 65_535], isStrict: true };
 
 export function buildUdpEntries(found: UdpStatements, at: Origin, notes: ImportNotes): (Entry | null)[] {
   const { payload, require_reply: reply, min_reply_length: minLine, max_reply_length: maxLine } = found;
-  const udp = entry('udp', map(entry('hex', parseHex(payload) || DEFAULT_PAYLOAD, payload?.at ?? at)), at);
-  const expected = parseHex(reply);
+  const udp = entry('udp', map(entry('hex', parseHex(payload, hex, notes) || DEFAULT_PAYLOAD, payload?.at ?? at)), at);
+  const expected = parseHex(reply, hexPattern, notes);
   if (reply === undefined || expected === '') {
     for (const line of [minLine, maxLine].filter((given) => given !== undefined))
       notes.add('harmless', line.at, formatStatement(line), 'keepalived also ignores it without the bytes of a reply');
@@ -45,8 +48,24 @@ function buildLengthEntries(
 
 const SHORT_REPLY_REASON = 'the reply must contain all of these bytes; keepalived also accepts one that ends earlier';
 
-/** A single digit at the end of a word is a whole byte (read_hex_str in parser.c). */
-function parseHex(statement: Statement | undefined): string {
-  const bytes = statement?.words.slice(1).flatMap((word) => word.match(/\S{1,2}/g) ?? []) ?? [];
-  return bytes.map((byte) => byte.padStart(2, '0')).join('');
+/**
+ * A single digit at the end of a word is a whole byte (read_hex_str in parser.c). Returns an empty text if there are no
+ * valid bytes.
+ */
+function parseHex(statement: Statement | undefined, parser: ValueParser<string>, notes: ImportNotes): string {
+  if (statement === undefined || statement.text === 'require_reply') return '';
+  const pairs = statement.words.slice(1).flatMap((word) => word.match(/\S{1,2}/g) ?? []);
+  const bytes = pairs.map((pair) => pair.padStart(2, '0'));
+  if (bytes.length === 0 || !bytes.every((byte) => isAccepted(parser, byte))) {
+    notes.add(
+      'decide',
+      statement.at,
+      formatStatement(statement),
+      'keepalived also uses no bytes from this line, because it expects hex digits',
+    );
+    return '';
+  }
+  if (isAccepted(parser, bytes.join(''))) return bytes.join('');
+  notes.add('lost', statement.at, formatStatement(statement), `lvsctl expects ${parser.expected}`);
+  return '';
 }

@@ -2,13 +2,15 @@
 
 import { parseAddress } from '../../../../model/address.ts';
 import { compileBodyPattern } from '../../../../model/config/body-pattern.ts';
+import { hostName, path as requestPath } from '../../../../model/config/schema/http-check.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
 import { convertFromPcre, hasEndAnchor } from '../pcre-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_URL } from './skipped-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
+import { isAccepted, readText } from './text-values.ts';
 import { splitQuotedWords } from './tokenizer.ts';
 
 /** The settings of the checker that contains the block. */
@@ -19,8 +21,8 @@ export interface UrlSettings {
   readonly sni: Entry | boolean;
 }
 
-export function parseVirtualHost({ words, at }: Statement): Entry {
-  return entry('host', escapeSecretSyntax(words[1] ?? ''), at);
+export function parseVirtualHost(statement: Statement, notes: ImportNotes): Entry | null {
+  return readText('host', hostName, statement, notes);
 }
 
 export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNotes): (Entry | null)[] {
@@ -44,11 +46,9 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
   };
   readBlock(getBlockStatements(url), handlers, SKIPPED_IN_URL, notes);
   const [path, digest, regex, virtualhost] = ['path', 'digest', 'regex', 'virtualhost'].map((key) => found.get(key));
-  if (path !== undefined && path.words.length > 2)
-    notes.add('decide', path.at, path.text, 'keepalived ignores the words after the path, so they are not imported');
-  const host = virtualhost === undefined ? settings.virtualhost : parseVirtualHost(virtualhost);
+  const host = virtualhost === undefined ? settings.virtualhost : parseVirtualHost(virtualhost, notes);
   return [
-    entry(kind, escapeSecretSyntax(path?.words[1] ?? '/'), (path ?? url).at),
+    entry(kind, path === undefined ? '/' : escapeSecretSyntax(parsePath(path, notes)), (path ?? url).at),
     host,
     buildSniEntry(sni, host),
     // keepalived does not verify certificates (check_ssl.c).
@@ -57,6 +57,18 @@ export function parseUrl(url: Statement, settings: UrlSettings, notes: ImportNot
     digest === undefined ? null : entry('md5', digest.words[1] ?? '', digest.at),
     regex === undefined ? null : buildBodyEntry(regex, regexOptions, found.has('regex_no_match'), notes),
   ];
+}
+
+function parsePath(statement: Statement, notes: ImportNotes): string {
+  const { at, text, words } = statement;
+  const [, word = ''] = words;
+  if (words.length > 2)
+    notes.add('decide', at, text, 'keepalived ignores the words after the path, so they are not imported');
+  if (isAccepted(requestPath, word)) return word;
+  const path = `/${word.replace(/^(https?:\/\/[^/]*)?\/?/i, '').replace(/[\s\0]/g, encodeURIComponent)}`;
+  const reason = `keepalived requests '${word}' as it is, but lvsctl needs a path such as /healthz; the topology has ${path}`;
+  notes.add('lost', at, formatStatement(statement), reason);
+  return path;
 }
 
 function parseStatuses({ words, at }: Statement, notes: ImportNotes): Item[] {
@@ -79,9 +91,13 @@ function buildBodyEntry(
   options: readonly string[],
   isNegated: boolean,
   notes: ImportNotes,
-): Entry {
+): Entry | null {
   const key = isNegated ? 'not_body' : 'body';
   const { pattern, untranslatable } = convertFromPcre((splitQuotedWords(text) ?? words)[1] ?? '', options);
+  if (pattern === '' && isNegated) {
+    notes.add('lost', at, text, 'an empty pattern matches every page, so this check never passes in keepalived');
+    return null;
+  }
   if (untranslatable !== undefined)
     notes.add('lost', at, text, `JavaScript's regular expressions do not have ${untranslatable}; rewrite \`${key}\``);
   if (hasEndAnchor(pattern)) notes.add('lost', at, text, END_ANCHOR_REASON);

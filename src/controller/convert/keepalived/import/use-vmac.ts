@@ -1,7 +1,10 @@
 /** Converts the `use_vmac` statement of a `vrrp_instance`. */
+
 import type { Family } from '../../../../model/address.ts';
+import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { checkText } from './text-values.ts';
 
 /** Returns the interface name in `use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]`, if there is one. */
 export function parseVirtualInterfaceName(statement: Statement, notes: ImportNotes): string | undefined {
@@ -13,7 +16,7 @@ export function parseVirtualInterfaceName(statement: Statement, notes: ImportNot
     else if (word === 'group') addLoss(`lvsctl does not put the interface into the group ${rest.shift()}`);
     else if (word !== 'netlink_notify_msg') name ??= word === 'name' ? rest.shift() : word;
   }
-  return name;
+  return name !== undefined && checkText(virtualInterfaceName, name, statement, notes) ? name : undefined;
 }
 
 const MAX_NAME_LENGTH = 15;

@@ -1,5 +1,5 @@
 /** Converts one line of a `virtual_routes` block (alloc_route in keepalived's vrrp_iproute.c). */
-import { parseAddress } from '../../../../model/address.ts';
+import { getFamily, parseAddress } from '../../../../model/address.ts';
 import { entry, type Item, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -64,13 +64,18 @@ export function parseRoute(line: Statement, notes: ImportNotes): Item | undefine
     addLoss(essential === undefined ? 'expected a destination' : `lvsctl does not support a route with ${essential}`);
     return undefined;
   }
-  if (unsupported.length > 0)
-    addLoss(`the route is imported without \`${unsupported.join(' ')}\`, which lvsctl does not support`);
   const isIpv6 = words.some(
     (word) => word === 'inet6' || word === 'default6' || parseAddress(word.split('/')[0] ?? '')?.includes(':'),
   );
   if (DEFAULT_NAMES.includes(String(settings.get('destination'))))
     settings.set('destination', isIpv6 ? '::/0' : '0.0.0.0/0');
+  const fault = explainUnusableRoute(settings);
+  if (fault !== undefined) {
+    addLoss(`keepalived cannot add this route either, because ${fault}`);
+    return undefined;
+  }
+  if (unsupported.length > 0)
+    addLoss(`the route is imported without \`${unsupported.join(' ')}\`, which lvsctl does not support`);
   // The kernel ignores the scope of an IPv6 route.
   if (isIpv6) settings.delete('scope');
   if (!settings.has('interface')) settings.delete('no_track');
@@ -79,6 +84,18 @@ export function parseRoute(line: Statement, notes: ImportNotes): Item | undefine
     return found === undefined ? [] : entry(key, found, at);
   });
   return { at, draft: map(...entries) };
+}
+
+function explainUnusableRoute(settings: Settings): string | undefined {
+  const words = ['via', 'source'].flatMap((key) => settings.get(key) ?? []).map(String);
+  const invalid = words.find((word) => parseAddress(word) === undefined);
+  if (invalid !== undefined) return `'${invalid}' is not an IP address`;
+  const [network = ''] = String(settings.get('destination')).split('/');
+  const families = new Set([network, ...words].flatMap((word) => parseAddress(word) ?? []).map(getFamily));
+  if (families.size > 1) return 'it mixes IPv4 and IPv6';
+  return ['via', 'interface', 'blackhole'].some((key) => settings.has(key))
+    ? undefined
+    : 'it has no `via` and no `dev`';
 }
 
 function readWords(words: readonly string[]): { settings: Settings; unsupported: string[] } {

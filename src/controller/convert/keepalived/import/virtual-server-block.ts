@@ -1,7 +1,7 @@
 /** Reads a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 
 import { type Family, getFamily } from '../../../../model/address.ts';
-import { type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
+import { type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import { createTimingHandlers, type Timing } from './check-timing.ts';
@@ -16,6 +16,7 @@ import {
   type PersistenceState,
 } from './persistence.ts';
 import { parseRealServers, type RealServer, type ServerStatement, SUPPORTED_WEIGHTS } from './real-server-block.ts';
+import type { Scheduler } from './service-policy.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import { createSorryHandlers, type SorryServer } from './sorry-server.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
@@ -27,9 +28,9 @@ export interface VirtualServer {
   readonly protocol: string;
   /** The address family of the marks that have none of their own. */
   readonly family: Family;
-  /** The entries `scheduler`, `one_packet` and `persistence`, which the kernel stores for the service. */
+  /** The entries `one_packet` and `persistence`, which the kernel stores for the service. */
   readonly scheduling: readonly Entry[];
-  readonly usesHashing: boolean;
+  readonly scheduler: Scheduler | null;
   readonly forwarding: Forwarding;
   readonly servers: readonly RealServer[];
   readonly sorry: SorryServer | null;
@@ -103,12 +104,11 @@ export function parseVirtualServer(
     listeners,
     protocol: protocol ?? 'udp',
     family: state.family ?? getFamily(first.address),
-    scheduling: [
-      ...buildSchedulerEntry(state),
-      ...(isOnePacket ? [entry('one_packet', true, state.onePacket)] : []),
-      ...buildPersistenceEntry(state),
-    ],
-    usesHashing: usesHashing(state),
+    scheduling: [...(isOnePacket ? [entry('one_packet', true, state.onePacket)] : []), ...buildPersistenceEntry(state)],
+    scheduler:
+      state.scheduler === undefined
+        ? null
+        : { name: state.scheduler.value, at: state.scheduler.at, flags: state.flags },
     forwarding,
     servers,
     sorry: state.sorry,
@@ -163,21 +163,6 @@ function readServiceBlock(
   return state;
 }
 
-function usesHashing({ scheduler }: BlockState): boolean {
-  return scheduler?.value === 'sh' || scheduler?.value === 'mh';
-}
-
-/** keepalived has no fallback for sh and mh by default, but lvsctl does. */
-function buildSchedulerEntry(state: BlockState): Entry[] {
-  if (state.scheduler === undefined) return [];
-  const { value: name, at } = state.scheduler;
-  if (!usesHashing(state)) return [entry('scheduler', name, at)];
-  const flags = state.flags.has('port') ? entry('flags', values(['port'], at), at) : null;
-  return [
-    entry('scheduler', map(entry('name', name, at), flags, entry('fallback', state.flags.has('fallback'), at)), at),
-  ];
-}
-
 const MAX_QUORUM = 1_000_000;
 const UNREACHABLE_QUORUM_REASON =
   'quorum plus hysteresis is above the total weight, so keepalived never reaches the quorum; lvsctl has it at the start';
@@ -209,6 +194,13 @@ function buildQuorumEntries(state: BlockState, servers: readonly RealServer[], n
     ...limit('hysteresis', 'hysteresis', state.hysteresis, quorum - 1, 'one less than the quorum'),
     ...(state.omega === undefined ? [] : [entry('on_stop', 'down', state.omega)]),
   ];
+}
+
+function parseFamily(line: Statement, known: Family | null, notes: ImportNotes): Family | undefined {
+  const [, name = ''] = line.words;
+  if (!/^inet6?$/.test(name)) return reportIgnored(line, 'it expects inet or inet6', notes);
+  const family = name === 'inet' ? 4 : 6;
+  return family === (known ?? family) ? family : reportIgnored(line, 'the service has the other address family', notes);
 }
 
 function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers {
@@ -245,9 +237,8 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
         /^(tcp|udp|sctp)$/.test(protocol) ? protocol : reportIgnored(line, 'it expects TCP, UDP or SCTP', notes),
       );
     },
-    ip_family: ({ words: [, name] }) =>
-      set('family', state.family ?? (name === 'inet6' ? 6 : name === 'inet' ? 4 : null)),
-    virtualhost: (line) => set('virtualhost', parseVirtualHost(line)),
+    ip_family: (line) => set('family', parseFamily(line, state.family, notes)),
+    virtualhost: (line) => set('virtualhost', parseVirtualHost(line, notes)),
     weight: (line) => set('weight', readInteger(line, { range: [1, INT_MAX], supported: SUPPORTED_WEIGHTS }, notes)),
     alpha: () => set('startsDown', true),
     inhibit_on_failure: () => set('quiesces', true),

@@ -117,6 +117,8 @@ function reportDifferences(
     );
   if (state.delay !== undefined && state.isMaster && state.authentication?.type !== 'AH')
     notes.add('harmless', state.delay.at, 'preempt_delay', 'keepalived also ignores it with `state MASTER`');
+  if (state.delay?.ms && state.isMaster === false && !isStrict && resolvePriority(state) === OWNER_PRIORITY)
+    notes.add('lost', state.delay.at, 'preempt_delay', 'with priority 255, lvsctl takes over without a delay');
   if (family === 6 && state.peers.length === 0 && state.source !== undefined && !isLinkLocal(state.source))
     notes.add(
       'decide',

@@ -1,6 +1,6 @@
 /** Reads the statements of a `vrrp_instance` block in their order, as keepalived's vrrp_parser.c does. */
-import { type Address, getFamily } from '../../../../model/address.ts';
-import { type Draft, entry, type Origin } from '../../editable-yaml-tree.ts';
+import { type Address, getFamily, isMulticast } from '../../../../model/address.ts';
+import { areDraftsEqual, type Draft, entry, type Origin } from '../../editable-yaml-tree.ts';
 import { parseAuthHmac } from './auth-hmac-block.ts';
 import { parseAuthentication } from './authentication-block.ts';
 import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';
@@ -84,7 +84,9 @@ function createAddressHandlers(state: InstanceState, vipContext: VipContext, not
     mcast_src_ip: setSource,
     mcast_dst_ip: (statement: Statement) => {
       const address = readOwnFamily(statement);
-      if (address !== undefined) state.group = entry('multicast_group', address, statement.at);
+      if (address === undefined) return;
+      if (!isMulticast(address)) reportIgnored(statement, 'it expects a multicast address', notes);
+      state.group = isMulticast(address) ? entry('multicast_group', address, statement.at) : null;
     },
     unicast_peer: (statement: Statement) => {
       for (const line of getBlockStatements(statement)) {
@@ -102,10 +104,18 @@ function createAddressHandlers(state: InstanceState, vipContext: VipContext, not
     }),
     virtual_ipaddress_excluded: forEachVip((draft, address, at) => state.excluded.push({ draft, address, at })),
     virtual_routes: (statement: Statement) => {
-      state.routes.push(...getBlockStatements(statement).flatMap((line) => parseRoute(line, notes) ?? []));
+      for (const line of getBlockStatements(statement)) {
+        const route = parseRoute(line, notes);
+        if (route === undefined) continue;
+        if (!state.routes.some(({ draft }) => areDraftsEqual(draft, route.draft))) state.routes.push(route);
+        else notes.add('harmless', line.at, formatStatement(line), 'an earlier line has the same route');
+      }
     },
   };
 }
+
+const UNKNOWN_STATE_REASON =
+  'imported as BACKUP, as keepalived reads it; it expects MASTER or BACKUP in capital letters';
 
 function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandlers {
   const set = <Key extends keyof InstanceState>(key: Key, value: InstanceState[Key] | undefined): void => {
@@ -114,6 +124,8 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
   return {
     state: (statement: Statement) => {
       const [, name] = statement.words;
+      if (name !== 'MASTER' && name !== 'BACKUP')
+        notes.add('decide', statement.at, formatStatement(statement), UNKNOWN_STATE_REASON);
       if (name === 'BACKUP' && state.isMaster) reportIgnored(statement, '`state MASTER` comes before it', notes);
       else set('isMaster', name === 'MASTER');
     },

@@ -16,6 +16,7 @@ import {
 } from './numbers.ts';
 import { SKIPPED_IN_SCRIPT } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
+import { readWeightOption } from './track-process-block.ts';
 
 export interface KeepalivedScript {
   /** The weight as keepalived.conf gives it. */
@@ -62,7 +63,7 @@ export function parseVrrpScript(
     weight: (line) => {
       // keepalived warns about a weight outside its range, but uses its lower 32 bits.
       weight = clamp((readInteger(line, ANY_NUMBER, notes) ?? 0) | 0, TRACKER_WEIGHTS);
-      isReversed ||= line.words[2] === 'reverse';
+      isReversed = readWeightOption(line, 2, ['reverse'], notes) !== undefined || isReversed;
       put(entry('weight', convertScriptWeight(weight, isReversed), line.at));
       if (isReversed) put(entry('reverse', true, line.at));
     },

@@ -1,10 +1,10 @@
 /** Describes sample packets of the required traffic, and compares them with the conditions of firewall rules. */
 import {
-  type Address,
   type AddressRange,
   compareAddresses,
   getHostPrefix,
   isInNetwork,
+  isMulticast,
   parseAddressRange,
 } from '../../../../model/address.ts';
 import type { InboundTraffic } from '../../desired/desired-host.ts';
@@ -92,10 +92,6 @@ function listDestinationTypes({ protocol, forwarded, destination, icmpError }: I
   if (forwarded) return ['unicast'];
   if (protocol === 'icmpv6' && !icmpError) return ['local', 'multicast'];
   return destination !== undefined && isMulticast(destination) ? ['multicast'] : ['local'];
-}
-
-function isMulticast(address: Address): boolean {
-  return isInNetwork(address, '224.0.0.0' as Address, 4) || isInNetwork(address, 'ff00::' as Address, 8);
 }
 
 export function matchCondition(condition: Condition, packet: Packet): Match {
