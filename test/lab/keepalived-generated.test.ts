@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { run } from '../../vm-lab/exec.ts';
-import { generateConfig, OPEN_QUESTION } from '../controller/convert/keepalived/generate-config.ts';
-import { compareWithKeepalived } from './keepalived-generated/compare.ts';
+import { generateConfig } from '../controller/convert/keepalived/generate-config.ts';
+import { compareWithKeepalived, removeReportedStatements } from './keepalived-generated/compare.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1'] });
@@ -20,25 +20,23 @@ async function askKeepalived(text) {
 }
 
 it('200 generated files differ from keepalived only with a note', { timeout: 1_200_000 }, async () => {
-  const counts = { compared: 0, equal: 0, questions: 0, facts: 0 };
-  for (let seed = inject('seed'); counts.compared < 200; seed++) {
+  const compare = async (text) => compareWithKeepalived(text, await askKeepalived(text));
+  const counts = { equal: 0, facts: 0, factsWithoutLosses: 0 };
+  for (let seed = inject('seed'); seed < inject('seed') + 200; seed++) {
     const text = generateConfig(seed);
-    const { facts, questions, differences, unexplained } = compareWithKeepalived(text, await askKeepalived(text));
-    expect.soft(unexplained, `seed ${seed}:\n${text}`).toEqual([]);
-    expect
-      .soft(
-        questions.filter((question) => !OPEN_QUESTION.test(question)),
-        `seed ${seed}`,
-      )
-      .toEqual([]);
-    expect(facts.length, `keepalived did not start with seed ${seed}`).toBeGreaterThan(10);
-    counts[questions.length === 0 ? 'compared' : 'questions']++;
-    counts.equal += Number(questions.length === 0 && differences.length === 0);
-    counts.facts += questions.length === 0 ? facts.length : 0;
+    const whole = await compare(text);
+    expect(whole.facts.length, `keepalived did not start with seed ${seed}`).toBeGreaterThan(10);
+    expect.soft([...whole.questions, ...whole.unexplained, ...whole.unreported], `seed ${seed}:\n${text}`).toEqual([]);
+    const rest = removeReportedStatements(text);
+    const { questions, differences, facts } = rest === text ? whole : await compare(rest);
+    expect.soft([...questions, ...differences], `seed ${seed} without its losses:\n${rest}`).toEqual([]);
+    counts.equal += Number(whole.differences.length === 0);
+    counts.facts += whole.facts.length;
+    counts.factsWithoutLosses += facts.length;
   }
   console.log(counts);
-  // Notes must not come to explain everything.
-  expect(counts.equal).toBeGreaterThan(40);
+  // Notes must not come to cover everything.
+  expect(counts.factsWithoutLosses / counts.facts).toBeGreaterThan(0.75);
 });
 
 it.each([

@@ -172,7 +172,10 @@ function listInstance(text, all) {
     `interval ${name} ${interval * (unit === 'sec' ? 1000 : 1)}`,
     `preempt ${name} ${preempts ? `after ${delay}` : 'never'}`,
     `source ${name} ${read(text, 'Using src_ip').split(' ')[0]} to ${firstWords('Unicast Peer')}`,
-    `vips ${name} ${firstWords('Virtual IP')}`,
+    `vips ${name} ${readList(text, 'Virtual IP')
+      .map((line) => line.replace(' dev eth0', '').replace(' scope global', ''))
+      .sort()}`,
+    ...(firstWords('Unicast Peer') ? [] : [`multicast ${name} ${/Multicast address (\S+)/.exec(text)[1]}`]),
     `auth ${name} ${read(text, 'Authentication type') ?? 'none'} ${read(text, 'Password')}`,
     `garp ${name} ${garp.map((label) => readNumber(text, `Gratuitous ARP ${label}`)).join()}`,
     `answer ${name} ${read(text, 'Send advert after receive lower priority advert')}`,

@@ -138,8 +138,15 @@ function listInstance(instance, config) {
   const members = [instance, ...findOtherGroupMembers(config, instance)];
   const { name, garp, track, authentication } = instance;
   const [{ priority, source }] = instance.speakers;
-  const vips = instance.vips.map(({ address, prefixLength }) =>
-    prefixLength === 32 ? address : `${address}/${prefixLength}`,
+  const vips = instance.vips.map(({ address, prefixLength, broadcast, scope, label }) =>
+    [
+      prefixLength === 32 ? address : `${address}/${prefixLength}`,
+      broadcast && `brd ${broadcast}`,
+      scope !== 'global' && `scope ${scope}`,
+      label && `label ${label}`,
+    ]
+      .filter(Boolean)
+      .join(' '),
   );
   const rounds = [garp.againAfterMs / 1000, garp.count, garp.refreshMs / 1000, garp.refreshCount];
   const auth = authentication?.type === 'ah' ? 'IPSEC_AH undefined' : `SIMPLE_PASSWORD ${authentication?.pass.value}`;
@@ -154,6 +161,7 @@ function listInstance(instance, config) {
     `preempt ${name} ${instance.preempt || members.every(({ speakers }) => speakers[0].priority === 255) ? `after ${instance.preemptDelayMs}` : 'never'}`,
     `source ${name} ${source} to ${instance.foreignPeers.toSorted()}`,
     `vips ${name} ${vips.sort()}`,
+    ...(instance.transport === 'multicast' ? [`multicast ${name} ${instance.multicastGroup}`] : []),
     `auth ${name} ${authentication === null ? 'none undefined' : auth}`,
     `garp ${name} ${[...rounds, garp.lowerPriority.afterMs / 1000, garp.lowerPriority.count]}`,
     `answer ${name} ${instance.answerLowerPriority ?? true}`,

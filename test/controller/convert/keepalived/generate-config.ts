@@ -28,7 +28,11 @@ const METHOD = [
   'TUN type gre csum',
   'TUN type gue',
 ];
-const SCHEDULER = ['rr', 'wrr', 'lc', 'sh', 'mh', 'RR'];
+const SCHEDULER = ['rr', 'wrr', 'lc', 'sh', 'mh', 'dh', 'RR'];
+const HOST_NAME = ['a.test', 'b.test', 'a.test', 'b.test', 'a.test;', '"a b"'];
+const PATHS = [...Array(3).fill(['/a', '/b', '/c']).flat(), 'a', 'http://a.test/b'];
+const VIP_OPTIONS = [...Array(8).fill(''), ' brd +', ' brd -', ' brd 10.77.1.255', ' label eth0:1', ' scope link'];
+const BAD_VIP_OPTIONS = [' brd x', ' label eth0:muchtoolong', ' label', ' scope site'];
 const SERVERS = ['10.77.2.21', '10.77.2.22', '10.77.2.23', '10.77.2.24'];
 const PORTS = ['80', '80', '80', '80', '80', '80', '80', '8080', '8080', '8080', '80;', ''];
 
@@ -41,11 +45,12 @@ const GARP = {
   garp_lower_prio_repeat: number(0, 2),
 };
 
-/** The arguments of each keyword. `BLOCK.KEYWORD` applies only in that block. Other keywords are not generated. */
+/** The arguments of each keyword. `BLOCK.KEYWORD` applies only in that block. */
 const ARGUMENTS = {
   ...GARP,
   ...Object.fromEntries(Object.entries(GARP).map(([keyword, values]) => [`vrrp_${keyword}`, values])),
   vrrp_version: number(2, 3),
+  vrrp_mcast_group4: ['224.0.0.19', '10.77.1.19', 'ff02::19'],
   vrrp_lower_prio_no_advert: SWITCH,
   script_user: ['nobody', 'root'],
   lvs_timeouts: ['tcp 600', 'tcpfin 30 udp 60', 'tcp 0', 'udp 20;', 'tcp x udp 40', 'now tcp 90'],
@@ -73,11 +78,11 @@ const ARGUMENTS = {
   auth_pass: ['one', 'second', 'muchtoolong'],
   'vrrp_script.interval': ['1', '2', '5', '0', '3;', 'x', '-1', '4000'],
   'vrrp_script.timeout': ['1', '2', '0', '3;', '5000'],
-  'vrrp_script.weight': [...number(-20, 10, 0), '-40;', '-254', '5 reverse'],
+  'vrrp_script.weight': [...number(-20, 10, 0), '-40;', '-254', '5 reverse', '5 revers'],
   'vrrp_script.user': ['nobody'],
   rise: number(2, 3),
   fall: number(2, 3),
-  'vrrp_track_process.weight': [...number(-20, 10, 0), '254', '5 reverse'],
+  'vrrp_track_process.weight': [...number(-20, 10, 0), '254', '5 reverse', '5 revers'],
   quorum_max: number(4),
   terminate_delay: number(1, 0.5),
   lb_algo: SCHEDULER,
@@ -86,6 +91,7 @@ const ARGUMENTS = {
   lvs_method: METHOD,
   sorry_server_lvs_method: METHOD,
   sorry_server: ['10.77.2.9 80', '10.77.2.9 8080', '10.77.2.9', '10.77.2.21 80', '10.77.2.9 x', 'fd00::9 80'],
+  ip_family: ['inet', 'inet7'],
   protocol: ['TCP', 'TCP', 'tcp', 'UDP', 'HTTP'],
   persistence_timeout: [...number(50, 600), ''],
   persistence_granularity: ['255.255.255.0', '255.255.0.0', '255.255.255.0', 'all', '255.0.255.0'],
@@ -104,7 +110,7 @@ const ARGUMENTS = {
   'virtual_server.alpha': SWITCH,
   'real_server.alpha': SWITCH,
   inhibit_on_failure: SWITCH,
-  virtualhost: ['a.test', 'b.test'],
+  virtualhost: HOST_NAME,
   delay_loop: number(4, 10, 1.5),
   connect_timeout: number(2, 3, 0.5),
   warmup: number(1, 3),
@@ -113,21 +119,40 @@ const ARGUMENTS = {
   nb_get_retry: number(2, 4),
   connect_port: number(81, 8081),
   connect_ip: ['10.77.2.50', '10.77.2.51/24'],
-  bindto: ['10.77.1.11', '10.77.1.31'],
-  fwmark: number(5, 6),
-  helo_name: ['a.test', 'b.test'],
-  'DNS_CHECK.name': ['www.test', 'ns.test', 'a.test', 'www..test'],
+  bindto: ['10.77.1.11', '10.77.1.31', 'fd00::11'],
+  fwmark: number(4, 5, 6),
+  helo_name: HOST_NAME,
+  'DNS_CHECK.name': ['www.test', 'ns.test', 'a.test', 'www..test', 'www.tést'],
   'DNS_CHECK.type': ['A', 'mx', 'PTR'],
   misc_timeout: number(3, 8),
   status_code: ['200', '204 301', '200-299', '99', '200;', '300-200 404'],
   digest: ['0123456789abcdef0123456789abcdef', 'ffffffffffffffffffffffffffffffff', 'abc'],
 };
 
-/** Valid settings that contradict each other in a topology. Only the operator can choose between them. */
-export const OPEN_QUESTION =
-  /without fallback refuses|of the same sync group|^mark \d+ is used by service|check needs a port/;
+const ODD_WORDS = [
+  '',
+  'zz',
+  '"a b"',
+  '""',
+  '0',
+  '1 zz',
+  'a/b',
+  'x;',
+  'é',
+  '10.0.0.0',
+  'fd00::5',
+  'a'.repeat(70),
+  '${x}',
+];
 
-export function generateConfig(seed: number): string {
+/** With an IPv6 address here, an instance has no VIP left, and keepalived does not start. */
+const SETS_FAMILY = /^(unicast|mcast)_(src|dst)_ip$/;
+
+/**
+ * @param usesAllKeywords - also uses the keywords that the comparison with keepalived does not know, with arguments
+ * that make no sense.
+ */
+export function generateConfig(seed: number, usesAllKeywords = false): string {
   const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 5000 });
   const below = (limit) => draws.pop() % limit;
   const pick = (choices) => choices[below(choices.length)];
@@ -142,7 +167,10 @@ export function generateConfig(seed: number): string {
   const block = (head, parent, max, ...required) => {
     const [name] = head.split(' ');
     const grammar = parent.get(name);
-    const getArguments = (keyword) => ARGUMENTS[`${name}.${keyword}`] ?? ARGUMENTS[keyword];
+    const getArguments = (keyword) =>
+      ARGUMENTS[`${name}.${keyword}`] ??
+      ARGUMENTS[keyword] ??
+      (usesAllKeywords && !SETS_FAMILY.test(keyword) && ODD_WORDS);
     const keywords = [...grammar].flatMap(([keyword, inner]) =>
       inner === null && getArguments(keyword) ? keyword : [],
     );
@@ -153,7 +181,7 @@ export function generateConfig(seed: number): string {
       shuffle([...lines, ...required.flatMap((part) => (typeof part === 'function' ? part(grammar) : part))]),
     );
   };
-  const tools = { below, pick, some, list, block };
+  const tools = { below, pick, some, list, block, usesAllKeywords };
   const trackers = [
     ...['alive', 'is:ready'].map((name) =>
       block(`vrrp_script ${name}`, VRRP_GRAMMAR, 4, 'script "/usr/bin/test -d /"'),
@@ -162,15 +190,33 @@ export function generateConfig(seed: number): string {
   ];
   const others = [
     ...some(0, 2, () => block('global_defs', VRRP_GRAMMAR, 4)),
+    ...(usesAllKeywords
+      ? [
+          block('global_defs', VRRP_GRAMMAR, 30, `smtp_server ${pick(['mail', ...ODD_WORDS])}`, [
+            list('notification_email', ['a@b.test', pick(ODD_WORDS)]),
+          ]),
+        ]
+      : []),
     ...generateVrrp(tools),
     ...generateServices(tools),
   ];
   return `${(below(6) ? [...trackers, ...shuffle(others)] : shuffle([...trackers, ...others])).flat().join('\n')}\n`;
 }
 
-function generateVrrp({ below, pick, some, list, block }) {
+function generateVrrp({ below, pick, some, list, block, usesAllKeywords }) {
   const option = () =>
-    pick(['', '', '', ' weight -10', ' weight 20', ' weight -254', ' weight 5;', ' weight 300', ' 5']);
+    pick([
+      '',
+      '',
+      '',
+      ' weight -10',
+      ' weight 20',
+      ' weight -254',
+      ' weight 5;',
+      ' weight 300',
+      ' 5',
+      ' weight 5 revers',
+    ]);
   const track = (keyword, names) =>
     some(0, 1, () =>
       list(
@@ -194,6 +240,11 @@ function generateVrrp({ below, pick, some, list, block }) {
         list('unicast_peer', ['10.77.1.32']),
       ],
     ]);
+  const route = () =>
+    [
+      pick(['default', '10.1.0.0/16', '10.1.0.0/16', 'fd01::/64', 'x']),
+      ...some(0, 2, () => pick(['via 10.77.1.1', 'via fd00::1', 'via x', 'dev eth0', 'src 10.77.1.11', 'metric 5'])),
+    ].join(' ');
   const instances = some(1, 3, (index) =>
     block(
       `vrrp_instance vi.${index}`,
@@ -202,10 +253,13 @@ function generateVrrp({ below, pick, some, list, block }) {
       'interface eth0',
       some(1, 2, (copy) => `virtual_router_id ${10 * (index + 1) + copy}${copy ? pick(['', ';', '00']) : ''}`),
       some(1, 2, (copy) =>
-        list('virtual_ipaddress', [`10.77.1.${100 + index + 10 * copy}${pick(['', '', '/24', '/24', '/24;', '/33'])}`]),
+        list('virtual_ipaddress', [
+          `10.77.1.${100 + index + 10 * copy}${pick(['', '', '/24', '/24', '/24;', '/33'])}${pick(copy ? [...VIP_OPTIONS, ...BAD_VIP_OPTIONS] : VIP_OPTIONS)}`,
+        ]),
       ),
       (grammar) => some(0, 2, () => block('authentication', grammar, 3)),
       transport(),
+      usesAllKeywords ? [list('virtual_routes', some(0, 3, route))] : [],
       trackers(),
     ),
   );
@@ -220,14 +274,14 @@ function generateVrrp({ below, pick, some, list, block }) {
   return [...instances, ...groups];
 }
 
-function generateServices({ below, pick, some, list, block }) {
+function generateServices({ below, pick, some, list, block, usesAllKeywords }) {
   const url = (grammar) =>
     some(1, 2, () =>
       block(
         'url',
         grammar,
         2,
-        some(1, 2, () => `path /${pick(['a', 'b', 'c'])}`),
+        some(1, 2, () => `path ${pick(PATHS)}`),
       ),
     );
   const checker = (grammar) =>
@@ -239,6 +293,7 @@ function generateServices({ below, pick, some, list, block }) {
       () => block('SMTP_CHECK', grammar, 2),
       () => block('DNS_CHECK', grammar, 3),
       () => block('MISC_CHECK', grammar, 3, 'misc_path /usr/bin/true'),
+      ...(usesAllKeywords ? ['UDP_CHECK', 'PING_CHECK'].map((kind) => () => block(kind, grammar, 4)) : []),
     ])();
   const server = (grammar) =>
     block(`real_server ${pick(SERVERS)} ${pick(PORTS)}`, grammar, 2, (inner) => some(0, 2, () => checker(inner)));

@@ -3,10 +3,11 @@
  * with real keepalived.
  */
 import { describe, expect, inject, it } from 'vitest';
-import { parseDocument } from 'yaml';
 import { formatImportNotes } from '../../../../src/controller/convert/keepalived/import/import-notes.ts';
+import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { selectDirectorConfig } from '../../../../src/model/config/per-director.ts';
-import { generateConfig, OPEN_QUESTION } from './generate-config.ts';
+import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
+import { generateConfig } from './generate-config.ts';
 import { importSample } from './import-sample.ts';
 
 const front = (settings) => ({ instances: [settings] });
@@ -170,11 +171,26 @@ virtual_server 10.77.1.${100 + index} 80 {\nprotocol TCP\nreal_server 10.77.2.${
   });
 });
 
-it('writes a topology that the parser accepts for every generated file', { timeout: 900_000 }, () => {
-  for (let count = inject('soak') ? 3000 : 30; count > 0; count--) {
-    const seed = inject('seed') + count;
-    const { text, notes } = importSample('dup-vs', () => generateConfig(seed));
-    const questions = notes.filter(({ required, why }) => required && !OPEN_QUESTION.test(why));
-    expect([...parseDocument(text).errors, ...questions], `seed ${seed}`).toEqual([]);
-  }
+describe('a generated file', { timeout: 900_000 }, () => {
+  const seeds = Array.from({ length: inject('soak') ? 3000 : 20 }, (_, index) => inject('seed') + index);
+
+  it('gives a valid topology', () => {
+    for (const seed of seeds) {
+      const { text } = importSample('dup-vs', () => generateConfig(seed));
+      expect(loadTopology(text, 'topology.yaml').problems, `seed ${seed}`).toBeUndefined();
+    }
+  });
+
+  it('with nonsense for any keyword leaves open only the names of things on the director', () => {
+    const isName = /expected (an absolute path|a user name|a group name|an interface name such|the name of a process)/;
+    for (const seed of seeds) {
+      const { text } = importSample('dup-vs', () => generateConfig(seed, true));
+      const { problems = [] } = loadTopology(text, 'topology.yaml');
+      const errors = problems.filter(({ severity }) => severity === 'error').map(formatProblem);
+      expect(
+        errors.filter((error) => !isName.test(error)),
+        `seed ${seed}`,
+      ).toEqual([]);
+    }
+  });
 });
