@@ -62,6 +62,7 @@ const ARGUMENTS = {
     'eth0 missing',
     'eth0 id 300 ttl 4 port 9000',
   ],
+  lvs_sync_daemon_interface: ['eth0', 'eth1'],
   state: ['MASTER', 'BACKUP', 'BACKUP', 'master'],
   priority: number(50, 100, 150, 200, 254, 255),
   version: number(2, 3),
@@ -142,11 +143,11 @@ const ODD_WORDS = [
   '10.0.0.0',
   'fd00::5',
   'a'.repeat(70),
-  '${x}',
+  '"${x}"',
 ];
 
-/** With an IPv6 address here, an instance has no VIP left, and keepalived does not start. */
-const SETS_FAMILY = /^(unicast|mcast)_(src|dst)_ip$/;
+/** With nonsense here, an instance has no interface or no VIP of its family, and keepalived does not start. */
+const ESSENTIAL = /^(interface|(unicast|mcast)_(src|dst)_ip)$/;
 
 /**
  * @param usesAllKeywords - also uses the keywords that the comparison with keepalived does not know, with arguments
@@ -170,7 +171,7 @@ export function generateConfig(seed: number, usesAllKeywords = false): string {
     const getArguments = (keyword) =>
       ARGUMENTS[`${name}.${keyword}`] ??
       ARGUMENTS[keyword] ??
-      (usesAllKeywords && !SETS_FAMILY.test(keyword) && ODD_WORDS);
+      (usesAllKeywords && !ESSENTIAL.test(keyword) && ODD_WORDS);
     const keywords = [...grammar].flatMap(([keyword, inner]) =>
       inner === null && getArguments(keyword) ? keyword : [],
     );

@@ -182,7 +182,8 @@ describe('a generated file', { timeout: 900_000 }, () => {
   });
 
   it('with nonsense for any keyword leaves open only the names of things on the director', () => {
-    const isName = /expected (an absolute path|a user name|a group name|an interface name such|the name of a process)/;
+    const isName =
+      /expected (an absolute path|a user name|a group name|an interface name such|the name of a process)|no process can have/;
     for (const seed of seeds) {
       const { text } = importSample('dup-vs', () => generateConfig(seed, true));
       const { problems = [] } = loadTopology(text, 'topology.yaml');

@@ -212,6 +212,12 @@ describe('an edited sample', () => {
   it.each([
     ['the sync ID of the instance', 'control', prepend('lvs_sync_daemon eth0 front'), { sync: { id: 61 } }],
     ['a sync ID without a keyword', 'control', prepend('lvs_sync_daemon eth0 front 7'), { sync: { id: 7 } }],
+    [
+      'the old sync keyword',
+      'control',
+      replace('priority 100', 'lvs_sync_daemon_interface eth1'),
+      { sync: { interface: 'eth1', id: 0 } },
+    ],
     ['no sync ID', 'control', prepend('lvs_sync_daemon eth0'), { sync: { id: 0 } }],
     ['a misspelled keyword', 'fail-open', replace('lb_algo rr', 'lb-algo rr'), { services: [{ scheduler: 'wlc' }] }],
     [

@@ -1,6 +1,7 @@
 /** Converts the `global_defs { … }` blocks. */
 
 import { getFamily, isMulticast } from '../../../../model/address.ts';
+import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
   formatDuration,
@@ -16,13 +17,15 @@ import { buildAlertsSection, createMailSwitchHandlers, isVrrpMailDefault, MAIL_K
 import { readInteger, readSwitch, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
 import type { Statement } from './statement-parser.ts';
+import { checkText } from './text-values.ts';
+import { MAX_NAME_LENGTH } from './use-vmac.ts';
 
 interface GlobalState {
   routerId: string | null;
   version: 2 | 3;
   isStrict: boolean;
   answersLowerPriority: boolean;
-  vmacPrefix: string;
+  vmacPrefix: string | null;
   /** The `v3_checksum_as_v2` statement, if it is on. */
   plainChecksum: Statement | null;
   garp: GarpSettings;
@@ -54,7 +57,7 @@ export function parseGlobalDefs(
     version: 2,
     isStrict: false,
     answersLowerPriority: true,
-    vmacPrefix: 'vrrp',
+    vmacPrefix: null,
     plainChecksum: null,
     garp: {},
     scriptUser,
@@ -93,8 +96,11 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     vrrp_version: (statement) => {
       state.version = (readInteger(statement, { range: [2, 3] }, notes) ?? state.version) === 3 ? 3 : 2;
     },
-    vmac_prefix: ({ words }) => {
-      state.vmacPrefix = words[1] ?? state.vmacPrefix;
+    vmac_prefix: (statement) => {
+      const [, prefix = ''] = statement.words;
+      if (state.vmacPrefix !== null) reportIgnored(statement, 'it uses only the first prefix', notes);
+      else if (checkText(virtualInterfaceName, prefix.slice(0, MAX_NAME_LENGTH), statement, notes))
+        state.vmacPrefix = prefix;
     },
     vrrp_strict: () => {
       state.isStrict = true;

@@ -8,6 +8,8 @@ import type { KeepalivedInstance } from './vrrp-instance-block.ts';
 
 const SYNC_ID: NumberRule = { range: [0, 255], isStrict: true };
 
+const ONE_SYNC_DAEMON = 'it uses lvs_sync_daemon, or else the first lvs_sync_daemon_interface';
+
 const NUMERIC_OPTIONS = new Map<string, NumberRule>([
   ['id', SYNC_ID],
   ['maxlen', { range: [1, 65_507], supported: [24, 65_507], isStrict: true }],
@@ -17,19 +19,21 @@ const NUMERIC_OPTIONS = new Map<string, NumberRule>([
 
 /**
  * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`, or the older `lvs_sync_daemon_interface` of an
- * instance. Without `id`, keepalived uses the VRID of the instance as the sync ID, or 0 if there is no instance.
+ * instance. Without `id`, the sync ID is the VRID of the instance that the line names. Otherwise it is 0, also with
+ * `lvs_sync_daemon_interface` (vrrp_complete_init).
  */
 export function buildSyncSection(
   syncDaemon: Statement | null,
   instances: readonly KeepalivedInstance[],
   notes: ImportNotes,
 ): Entry[] {
-  const owner = instances.find(({ syncInterface }) => syncInterface !== null);
-  const statement = syncDaemon ?? owner?.syncInterface;
-  if (statement == null) return [];
+  const all = [syncDaemon, ...instances.map(({ syncInterface }) => syncInterface)].filter((found) => found !== null);
+  const [statement, ...ignored] = all;
+  if (statement === undefined) return [];
+  for (const other of ignored) reportIgnored(other, ONE_SYNC_DAEMON, notes);
   const { words, at } = statement;
   const { instanceName, options } = parseOptions(statement, notes);
-  const instance = syncDaemon === null ? owner : instances.find(({ name }) => name === instanceName);
+  const instance = instances.find(({ name }) => name === instanceName);
   if (instanceName !== undefined && instance === undefined)
     return reportIgnored(statement, `no vrrp_instance is named ${instanceName}; connection sync is off`, notes) ?? [];
   const parts = new Map([['id', entry('id', instance?.vrid ?? 0, at)], ...options]);

@@ -3,11 +3,19 @@
 import type { Family } from '../../../../model/address.ts';
 import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { checkText } from './text-values.ts';
 
-/** Returns the interface name in `use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]`, if there is one. */
-export function parseVirtualInterfaceName(statement: Statement, notes: ImportNotes): string | undefined {
+/**
+ * Returns the interface name after `use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]`, if there is one.
+ * @param earlier - the name in an earlier `use_vmac` of the instance
+ */
+export function parseVirtualInterfaceName(
+  statement: Statement,
+  earlier: string | undefined,
+  notes: ImportNotes,
+): string | undefined {
   const addLoss = (why: string): void => notes.add('lost', statement.at, formatStatement(statement), why);
   const rest = statement.words.slice(1);
   let name: string | undefined;
@@ -16,10 +24,12 @@ export function parseVirtualInterfaceName(statement: Statement, notes: ImportNot
     else if (word === 'group') addLoss(`lvsctl does not put the interface into the group ${rest.shift()}`);
     else if (word !== 'netlink_notify_msg') name ??= word === 'name' ? rest.shift() : word;
   }
-  return name !== undefined && checkText(virtualInterfaceName, name, statement, notes) ? name : undefined;
+  if (name === undefined) return earlier;
+  if (earlier !== undefined) return reportIgnored(statement, 'it uses only the first name', notes) ?? earlier;
+  return checkText(virtualInterfaceName, name, statement, notes) ? name : undefined;
 }
 
-const MAX_NAME_LENGTH = 15;
+export const MAX_NAME_LENGTH = 15;
 
 /** Chooses an interface name as keepalived does (create_vmac_name in vrrp.c): PREFIX.VRID, PREFIX1.VRID and so on. */
 export function chooseVirtualInterfaceName(

@@ -216,7 +216,10 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
     if (owner === state.scheduler?.value) state.flags.add(name);
     else reportIgnored(line, `\`lvs_sched ${owner}\` does not come before it`, notes);
   };
-  const addCommand = (line: Statement): void => void state.quorumCommands.push(line);
+  const addCommand = (line: Statement): void => {
+    if (state.quorumCommands.every(({ words }) => words[0] !== line.words[0])) state.quorumCommands.push(line);
+    else reportIgnored(line, 'it uses only the first command', notes);
+  };
   return {
     lb_algo: scheduler,
     lvs_sched: scheduler,

@@ -136,7 +136,7 @@ function claimVirtualInterface(
   { globals, virtualInterfaces }: InstanceContext,
 ): string | null {
   if (vmac === undefined) return null;
-  const name = vmac.name ?? chooseVirtualInterfaceName(globals.vmacPrefix, vrid, family, virtualInterfaces);
+  const name = vmac.name ?? chooseVirtualInterfaceName(globals.vmacPrefix ?? 'vrrp', vrid, family, virtualInterfaces);
   virtualInterfaces.add(name);
   return name;
 }

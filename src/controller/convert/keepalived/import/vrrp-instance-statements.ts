@@ -149,7 +149,11 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
     lower_prio_no_advert: (statement: Statement) =>
       set('answersLowerPriority', !(readSwitch(statement, notes) ?? !state.answersLowerPriority)),
     accept: () => set('accepts', true),
-    lvs_sync_daemon_interface: (statement: Statement) => set('syncInterface', statement),
+    lvs_sync_daemon_interface: (statement: Statement) =>
+      set(
+        'syncInterface',
+        state.syncInterface ? reportIgnored(statement, 'it uses only the first one', notes) : statement,
+      ),
     auth_hmac: (statement: Statement) => set('signing', parseAuthHmac(statement, notes)),
     dont_track_primary: ({ at }: Statement) => set('dontTrackPrimary', at),
     nopreempt: ({ at }: Statement) => set('nopreempt', at),
@@ -162,7 +166,7 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
     },
     v3_checksum_as_v2: (statement: Statement) => set('plainChecksum', readSwitch(statement, notes) ? statement : null),
     use_vmac: (statement: Statement) =>
-      set('vmac', { at: statement.at, name: parseVirtualInterfaceName(statement, notes) }),
+      set('vmac', { at: statement.at, name: parseVirtualInterfaceName(statement, state.vmac?.name, notes) }),
     vmac_xmit_base: ({ at }: Statement) => set('isSentFromBase', at),
     ...createGarpHandlers(
       'garp_',
