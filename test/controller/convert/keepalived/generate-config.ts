@@ -63,6 +63,11 @@ const ARGUMENTS = {
     'eth0 id 300 ttl 4 port 9000',
   ],
   lvs_sync_daemon_interface: ['eth0', 'eth1'],
+  mcast_dst_ip: ['224.0.0.20', '224.0.0.21', '10.77.1.20'],
+  global_tracking: FLAG,
+  vrrp_strict: FLAG,
+  dont_track_primary: FLAG,
+  delay: number(2),
   state: ['MASTER', 'BACKUP', 'BACKUP', 'master'],
   priority: number(50, 100, 150, 200, 254, 255),
   version: number(2, 3),
@@ -147,7 +152,7 @@ const ODD_WORDS = [
 ];
 
 /** With nonsense here, an instance has no interface or no VIP of its family, and keepalived does not start. */
-const ESSENTIAL = /^(interface|(unicast|mcast)_(src|dst)_ip)$/;
+const ESSENTIAL = /^(interface|(unicast|mcast)_src_ip)$/;
 
 /**
  * @param usesAllKeywords - also uses the keywords that the comparison with keepalived does not know, with arguments
