@@ -4,17 +4,19 @@ import { listKeepalivedFacts } from './keepalived-facts.ts';
 import { listTopologyFacts } from './topology-facts.ts';
 
 const NUMBER_LIMIT = /^lvsctl supports |too short for lvsctl/;
+const MARK_FAMILY = [/^sorry_server$/, /^without ip_family/];
 const REPEATED = /has the same IPVS entry, and|to each block/;
 
 /** For each kind of fact, the `lost` notes that can explain a difference: a pattern for `what` and one for `why`. */
 const EXPLANATIONS = {
-  service: [[/^(persistence_granularity|inhibit_on_failure without)/]],
+  service: [[/^(persistence_granularity|inhibit_on_failure without)/], MARK_FAMILY],
   server: [
     [/^(lvs_method|sorry_server|lthreshold|alpha|inhibit_on_failure|weight|hysteresis)/],
     [/./, REPEATED],
     [/./, /listed several times/],
   ],
   thresholds: [
+    MARK_FAMILY,
     [/./, /listed several times/],
     [/^(lthreshold|alpha|inhibit_on_failure|lvs_method|weight|hysteresis)/],
     [/./, REPEATED],

@@ -26,6 +26,9 @@ export function buildDestinations(
   const { ports } = service;
   const [first] = servers;
   if (first === undefined) return [];
+  for (const { forwarding, statement } of servers)
+    if (!isSameForwarding(forwarding, first.forwarding))
+      notes.add('lost', statement.at, 'lvs_method', OTHER_METHOD_REASON);
   const isNat = first.forwarding.mode === 'nat';
   const servicePort = ports.length === 1 ? (ports[0] ?? 0) : 0;
   // Only NAT can forward to another port. It does so for every listener (ipvs_group_cmd).
@@ -36,8 +39,6 @@ export function buildDestinations(
   return unique.map((server) => {
     const { statement, address, weight, thresholds, policy } = server;
     const { at } = statement;
-    if (!isSameForwarding(server.forwarding, first.forwarding))
-      notes.add('lost', at, 'lvs_method', OTHER_METHOD_REASON);
     if (!isNat) reportIgnoredPort(server, ports, notes);
     const port = getPort(server);
     // A realserver with several ports needs the port in each of its entries.

@@ -109,7 +109,7 @@ function buildService(
     ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
     ...buildSorryEntry(
       first.sorry,
-      { ...plan, forwarding, defaultForwarding: first.forwarding, port, quiesces },
+      { ...plan, forwarding, defaultForwarding: first.forwarding, mark, port, quiesces },
       notes,
     ),
     ...commands.buildEntry(),

@@ -50,6 +50,7 @@ interface SorryContext {
   /** The last method of the virtual_server. */
   readonly defaultForwarding: Forwarding;
   readonly family: Family;
+  readonly mark: number | null;
   /** The port that all listeners have, or null. */
   readonly port: number | null;
   readonly quiesces: boolean;
@@ -62,6 +63,8 @@ export function buildSorryEntry(sorry: SorryServer | null, service: SorryContext
   if (getFamily(address) !== service.family) {
     if (sorry.forwarding?.mode === 'tun')
       notes.add('lost', at, 'sorry_server', 'lvsctl needs the address family of the service');
+    else if (service.mark !== null && service.forwarding.mode === 'tun')
+      notes.add('lost', at, 'sorry_server', MARK_FAMILY_REASON);
     else reportIgnored(statement, 'the service has the other address family', notes);
     return [];
   }
@@ -93,6 +96,9 @@ function buildHost(
     inhibit === null ? null : entry('keep', true, inhibit),
   );
 }
+
+const MARK_FAMILY_REASON =
+  'without ip_family, keepalived gives a mark with tunnels the address family of its sorry server; the topology has that of the realservers, and no sorry server';
 
 // ip_vs_xmit.c drops these packets ("stopping DNAT to loopback address").
 const LOOPBACK_NAT_REASON =

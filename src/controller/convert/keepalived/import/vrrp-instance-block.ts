@@ -94,7 +94,7 @@ export function parseInstance(
         family,
         version,
         multicastGroup: globals.multicastGroup[family],
-        virtualInterface: claimVirtualInterface(state, vrid, family, context),
+        virtualInterface: claimVirtualInterface(state, vrid, family, context, notes),
       },
       trackers,
     ),
@@ -134,9 +134,20 @@ function claimVirtualInterface(
   vrid: number,
   family: Family,
   { globals, virtualInterfaces }: InstanceContext,
+  notes: ImportNotes,
 ): string | null {
   if (vmac === undefined) return null;
-  const name = vmac.name ?? chooseVirtualInterfaceName(globals.vmacPrefix ?? 'vrrp', vrid, family, virtualInterfaces);
+  const isTaken = vmac.name !== undefined && virtualInterfaces.has(vmac.name);
+  if (isTaken)
+    notes.add(
+      'decide',
+      vmac.at,
+      `use_vmac ${vmac.name}`,
+      'keepalived also ignores this name, because another instance has it',
+    );
+  const name =
+    (isTaken ? undefined : vmac.name) ??
+    chooseVirtualInterfaceName(globals.vmacPrefix ?? 'vrrp', vrid, family, virtualInterfaces);
   virtualInterfaces.add(name);
   return name;
 }
