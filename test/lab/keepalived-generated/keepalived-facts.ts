@@ -129,7 +129,7 @@ function listVrrp(log) {
   const owners = instances
     .filter((text) => read(text, 'Priority') === '255')
     .map((text) => read(text, 'VRRP Instance'));
-  const isOwnerWeight = (fact) => owners.includes(/^track (\S+) eth1 weight [^0]/.exec(fact)?.[1]);
+  const isOwnerWeight = (fact) => owners.includes(/^track (\S+) eth[01] weight [^0]/.exec(fact)?.[1]);
   const globals = readSection(log, 'Global definitions');
   const sync = read(globals, 'LVS syncd interface');
   const [id, port, ttl] = ['syncid', 'mcast port', 'mcast ttl'].map((name) => readNumber(globals, `LVS syncd ${name}`));
@@ -187,6 +187,8 @@ function listTrackers(log) {
   const listUsers = (text, label, subject) =>
     readList(text, label).flatMap((line) => {
       const [, instance, weight, reverse] = /^(\S+), weight (-?\d+)( reverse)?/.exec(line) ?? [];
+      // On an interface, 255 stands for dont_track_primary (VRRP_NOT_TRACK_IF).
+      if (subject === 'eth0' && weight === '255') return [];
       return instance ? `track ${instance} ${subject} weight ${clampWeight(weight)}${reverse ?? ''}` : [];
     });
   const scripts = splitAt(readSection(log, 'VRRP Scripts'), ' VRRP Script').flatMap((text) => {
@@ -208,8 +210,9 @@ function listTrackers(log) {
     ];
     return listUsers(text, 'Tracking instances', `${read(text, 'Process')} ${settings}`);
   });
-  const [eth1 = ''] = splitAt(readSection(log, 'Interfaces'), ' Name = ').filter(
-    (text) => read(text, 'Name') === 'eth1',
-  );
-  return [...scripts, ...processes, ...listUsers(eth1, 'Tracking VRRP instances', 'eth1')];
+  const interfaces = splitAt(readSection(log, 'Interfaces'), ' Name = ')
+    .filter((text) => /^eth[01]$/.test(read(text, 'Name')))
+    .flatMap((text) => listUsers(text, 'Tracking VRRP instances', read(text, 'Name')))
+    .filter((fact) => !fact.endsWith(' eth0 weight 0'));
+  return [...scripts, ...processes, ...interfaces];
 }

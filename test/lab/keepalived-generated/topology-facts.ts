@@ -166,9 +166,9 @@ function listInstance(instance, config) {
     `garp ${name} ${[...rounds, garp.lowerPriority.afterMs / 1000, garp.lowerPriority.count]}`,
     `answer ${name} ${instance.answerLowerPriority ?? true}`,
     ...listCommands(instance.notify, name),
-    // keepalived's dump does not tell a tracker of eth0 from the instance's own interface.
+    // keepalived's dump does not tell a tracker of eth0 with weight 0 from the instance's own interface.
     ...track.interfaces
-      .filter((found) => found.name !== 'eth0')
+      .filter((found) => found.name !== 'eth0' || found.weight !== 0)
       .map((found) => tracker(found.name, found.weight, false)),
     ...track.scripts.map((found) =>
       tracker(found.name, found.weight, scripts.find((one) => one.name === found.name).reverse),

@@ -44,6 +44,7 @@ it.each([
   ['preempt_delay', inInstance('state BACKUP\npriority 255\npreempt_delay 5'), (config) => getInstance(config).preemptDelayMs, 0],
   ['virtual_ipaddress 10.77.1.100 brd x', asVip('10.77.1.100 brd x'), listVips, ['10.77.1.101']],
   ['virtual_ipaddress 10.77.1.100 label', asVip('10.77.1.100 label'), listVips, ['10.77.1.101']],
+  ['virtual_ipaddress 10.77.1.100 dev eth0 dev eth1', asVip('10.77.1.100 dev eth0 dev eth1'), listVips, ['10.77.1.101']],
   ['virtual_ipaddress 10.77.1.100/x', asVip('10.77.1.100/x'), (config) => getInstance(config).vips[0].prefixLength, 32],
   ['use_vmac a/b', inInstance('use_vmac a/b'), (config) => getInstance(config).virtualMac, { enabled: true, transmitFrom: 'virtual' }],
   ['vmac_prefix a/b', `global_defs {\nvmac_prefix a/b\n}\n${inInstance('use_vmac')}`, (config) => getInstance(config).virtualMac, { enabled: true, transmitFrom: 'virtual' }],

@@ -48,7 +48,7 @@ export function parseVip(
     notes.add('decide', line.at, formatStatement(line), `the prefix is imported as /${prefix}, as keepalived reads it`);
   const text = prefix === hostPrefix ? address : `${address}/${prefix}`;
   const options = readOptions(line, notes);
-  const fault = explainSkippedVip(address, options);
+  const fault = explainSkippedVip(address, rest, options);
   if (fault !== undefined) {
     addLoss(`keepalived also skips this VIP, because ${fault}`);
     return undefined;
@@ -88,7 +88,8 @@ function readOptions(line: Statement, notes: ImportNotes): VipOptions {
 }
 
 /** The rules are those of alloc_ipaddress in vrrp_ipaddress.c. */
-function explainSkippedVip(address: Address, options: VipOptions): string | undefined {
+function explainSkippedVip(address: Address, words: readonly string[], options: VipOptions): string | undefined {
+  if (words.indexOf('dev') !== words.lastIndexOf('dev')) return 'the line has `dev` twice';
   if ([...options.values()].includes(undefined)) return 'the last option has no value';
   if ((options.get('label') ?? '').length > 15) return 'the label has more than 15 characters';
   const broadcast = options.get('broadcast');
