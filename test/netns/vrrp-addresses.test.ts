@@ -211,6 +211,7 @@ describe('IPv6 multicast on a director with only a link-local address', () => {
     await a.stopPermanently();
     await b.waitForState('MASTER');
     await waitUntil('the VIP has moved', () => lan.hasAddress('b', 'fd09::100') && !lan.hasAddress('a', 'fd09::100'));
+    await capture.next(lan.linkLocal('b'), 0);
     expect(new Set(capture.adverts.map(({ source }) => source))).toEqual(
       new Set([lan.linkLocal('a'), lan.linkLocal('b')]),
     );

@@ -150,14 +150,15 @@ describe.each(CHOSEN)('keepalived paired with our VRRP process: %s', (_name, cha
     agent.writeConfig(raised);
     agent.send({ type: 'config', config: raised });
     await waitForSoleHolder('lb2');
-    // keepalived stepped down because of the higher priority, so it sent no priority-0 advertisement.
-    expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
-    const advertsBefore = capture.adverts.length;
+    // A time, not a packet count: keepalived advertises just before the switch, and tcpdump may deliver that later.
+    const switchedMs = Date.now();
     await keepalived.stop();
     const at = getLastAdvertMs('lb2');
     await waitUntil('lb2 keeps advertising without keepalived', () => getLastAdvertMs('lb2') > at + 2_000);
     expect(listVipHolders()).toBe('lb2');
-    expect(capture.adverts.slice(advertsBefore).filter(({ source }) => source === ADDRESS.lb1)).toEqual([]);
+    expect(capture.adverts.filter(({ source, atMs }) => source === ADDRESS.lb1 && atMs > switchedMs)).toEqual([]);
+    // keepalived stepped down because of the higher priority, so it sent no priority-0 advertisement.
+    expect(capture.adverts.filter(({ priority }) => priority === 0)).toEqual([]);
     agent.writeConfig(config);
     agent.send({ type: 'config', config });
     await waitUntil('lb2 advertises its configured priority', () => capture.last(ADDRESS.lb2)?.priority === 100);
