@@ -13,7 +13,7 @@ const number = (...usual) => [
     .map(String),
   ...BAD_NUMBERS,
 ];
-const FLAG = [''];
+const FLAG = ['', '', '', 'off'];
 const SWITCH = ['', '', 'on', 'true', 'off', 'no', 'OFF', '1'];
 const COMMAND = ['"/usr/bin/true a"', '"/usr/bin/true b"', '/usr/bin/true', '"/usr/bin/true c" nobody'];
 const METHOD = [

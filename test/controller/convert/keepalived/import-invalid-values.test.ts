@@ -50,6 +50,7 @@ it.each([
   ['vmac_prefix a/b', `global_defs {\nvmac_prefix a/b\n}\n${inInstance('use_vmac')}`, (config) => getInstance(config).virtualMac, { enabled: true, transmitFrom: 'virtual' }],
   ['virtual_routes 10.1.0.0/16', asRoute('10.1.0.0/16'), (config) => getInstance(config).routes, undefined],
   ['virtual_routes 10.1.0.0/16 via fd00::1', asRoute('10.1.0.0/16 via fd00::1'), (config) => getInstance(config).routes, undefined],
+  ['vrrp_strict off', `global_defs {\nvrrp_strict off\n}\n${inInstance('')}`, (config) => getInstance(config).answerLowerPriority, false],
   ['smtp_server a/b', withMail('smtp_server a/b'), ({ alerts }) => alerts.smtp, null],
   ['notification_email <b@a.test>', withMail('notification_email {\n<b@a.test>\n}'), ({ alerts }) => alerts.smtp.to, ['ops@a.test']],
   ['notification_email_from a b', withMail('notification_email_from "a b"'), ({ alerts }) => alerts.smtp.from, 'root@localhost'],
@@ -80,6 +81,23 @@ it.each([
   expect(notes).toContainEqual(expect.objectContaining({ kind: 'decide', what }));
   expect([config, lost]).toEqual([importText(build('')).config, []]);
   expect(config).not.toBeNull();
+});
+
+it.each([
+  ['nopreempt', 'off', inInstance],
+  ['dont_track_primary', 'false', inInstance],
+  ['alpha', 'off', service],
+  ['inhibit_on_failure', 'no', service],
+  ['sh-port', '0', (line) => service(`lb_algo sh\n${line}`)],
+  ['init_fail', 'no', (line) => withScript(line, 's')],
+  ['regex_no_match', 'off', (line) => inUrl(`regex ok\n${line}`)],
+])('notes that `%s %s` turns the setting on', (keyword, word, build) => {
+  const { config, notes, lost } = importText(build(`${keyword} ${word}`));
+  const plain = importText(build(keyword));
+  expect(notes).toContainEqual(expect.objectContaining({ kind: 'decide', what: `${keyword} ${word}` }));
+  expect([config, lost]).toEqual([plain.config, []]);
+  expect(config).not.toEqual(importText(build('')).config);
+  expect(importText(build(`${keyword} on`)).notes).toEqual(plain.notes);
 });
 
 it.each([

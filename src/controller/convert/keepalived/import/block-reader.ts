@@ -6,6 +6,7 @@ import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNote, ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { FLAGS, reportFlagValue } from './switches.ts';
 
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
@@ -26,6 +27,7 @@ export function readBlock(
       'lost',
       UNSUPPORTED_REASON,
     ];
+    if (FLAGS.has(keyword)) reportFlagValue(statement, notes);
     if (handler !== undefined) handler(statement);
     else notes.add(kind, statement.at, formatStatement(statement), why);
   }

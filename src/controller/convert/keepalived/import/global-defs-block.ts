@@ -16,7 +16,8 @@ import type { ImportNotes } from './import-notes.ts';
 import { buildAlertsSection, createMailSwitchHandlers, isVrrpMailDefault, MAIL_KEYWORDS } from './mail-settings.ts';
 import { readInteger, readSwitch, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
+import { toSwitch } from './switches.ts';
 import { checkText } from './text-values.ts';
 import { MAX_NAME_LENGTH } from './use-vmac.ts';
 
@@ -79,6 +80,9 @@ export function parseGlobalDefs(
   };
 }
 
+const STRICT_REASON =
+  'imported as on, as keepalived 2.2 reads it; with 2.3 or later it is off, so remove vrrp_strict and import again';
+
 function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers {
   const setMulticastGroup = (family: 4 | 6) => (statement: Statement) => {
     const address = parseAddressArgument(statement, notes);
@@ -102,7 +106,8 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
       else if (checkText(virtualInterfaceName, prefix.slice(0, MAX_NAME_LENGTH), statement, notes))
         state.vmacPrefix = prefix;
     },
-    vrrp_strict: () => {
+    vrrp_strict: (statement) => {
+      if (toSwitch(statement) !== true) notes.add('lost', statement.at, formatStatement(statement), STRICT_REASON);
       state.isStrict = true;
     },
     vrrp_lower_prio_no_advert: (statement) => {

@@ -4,8 +4,9 @@ import { heloName, mailbox, mailServer } from '../../../../model/config/schema/a
 import { type Entry, entry, map, values } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { readSwitch, toSwitch } from './numbers.ts';
+import { readSwitch } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { toSwitch } from './switches.ts';
 import { checkText, readText } from './text-values.ts';
 
 export const MAIL_KEYWORDS: readonly string[] = [

@@ -5,6 +5,7 @@
 import { formatDuration } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { toSwitch } from './switches.ts';
 
 type Range = readonly [min: number, max: number];
 
@@ -79,11 +80,6 @@ function toMicroseconds(word: string): number {
   if (word === '' || word.startsWith('-')) return Number.NaN;
   const [whole = '', fraction = ''] = word.split(/\.(.*)/s);
   return Number(/^\+?\d+/.exec(whole + fraction.slice(0, 6).padEnd(6, '0'))?.[0] ?? 0);
-}
-
-/** Reads the argument of a keyword that is on without one. Returns undefined if the argument is invalid. */
-export function toSwitch({ words: [, word = 'on'] }: Statement): boolean | undefined {
-  return /^(on|true|yes)$/.test(word) || (/^(off|false|no)$/.test(word) ? false : undefined);
 }
 
 export function readSwitch(statement: Statement, notes: ImportNotes): boolean | undefined {

@@ -20,6 +20,7 @@ import type { Scheduler } from './service-policy.ts';
 import { SKIPPED_IN_VIRTUAL_SERVER } from './skipped-keywords.ts';
 import { createSorryHandlers, type SorryServer } from './sorry-server.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
+import { reportFlagValue } from './switches.ts';
 import { parseVirtualHost } from './url-block.ts';
 
 export interface VirtualServer {
@@ -216,6 +217,10 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
     if (owner === state.scheduler?.value) state.flags.add(name);
     else reportIgnored(line, `\`lvs_sched ${owner}\` does not come before it`, notes);
   };
+  const turnOn = (key: 'startsDown' | 'quiesces') => (line: Statement) => {
+    reportFlagValue(line, notes);
+    state[key] = true;
+  };
   const addCommand = (line: Statement): void => {
     if (state.quorumCommands.every(({ words }) => words[0] !== line.words[0])) state.quorumCommands.push(line);
     else reportIgnored(line, 'it uses only the first command', notes);
@@ -243,8 +248,8 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
     ip_family: (line) => set('family', parseFamily(line, state.family, notes)),
     virtualhost: (line) => set('virtualhost', parseVirtualHost(line, notes)),
     weight: (line) => set('weight', readInteger(line, { range: [1, INT_MAX], supported: SUPPORTED_WEIGHTS }, notes)),
-    alpha: () => set('startsDown', true),
-    inhibit_on_failure: () => set('quiesces', true),
+    alpha: turnOn('startsDown'),
+    inhibit_on_failure: turnOn('quiesces'),
     ha_suspend: (line) => set('haSuspend', line),
     quorum: (line) =>
       set(
