@@ -24,11 +24,14 @@ const EXPLANATIONS = {
   quorum: [[/^weight/], [/./, REPEATED]],
   suspend: [[/^ha_suspend/], [/./, REPEATED]],
   sorry: [[/^sorry_server$/], [/./, REPEATED]],
-  command: [[/./, REPEATED]],
+  command: [
+    [/./, REPEATED],
+    [/./, /left out with its checks and commands/],
+  ],
   check: [
-    [/./, /connects to port 0/],
+    [/./, /connects to port 0|left out with its checks/],
     [/^(delay_|connect_timeout|retry|nb_get_retry)/, NUMBER_LIMIT],
-    [/^(alpha|inhibit_on_failure|bindto|fwmark|virtualhost|path|helo_name|name)/],
+    [/^(alpha|inhibit_on_failure|bindto|connect_ip|fwmark|virtualhost|path|helo_name|name)/],
     [/./, REPEATED],
   ],
   garp: [[/garp_/, NUMBER_LIMIT]],

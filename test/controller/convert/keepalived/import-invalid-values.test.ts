@@ -33,6 +33,8 @@ it.each([
   ['helo_name a b', inCheck('SMTP_CHECK', 'helo_name "a b"'), (config) => getCheck(config).helo, 'smtpchecker.keepalived.org'],
   ['name www.tést', inCheck('DNS_CHECK', 'name www.tést'), (config) => getCheck(config).name, '.'],
   ['bindto fd00::1', inCheck('TCP_CHECK', 'bindto fd00::1'), (config) => getCheck(config).target.from, null],
+  ['bindto fd00::1', inCheck('TCP_CHECK', 'bindto fd00::1\nconnect_ip fd00::2'), (config) => getCheck(config).target.from, null],
+  ['real_server 10.77.2.21 { … }', service('real_server 10.77.2.21 8080 {\n}', 'PING_CHECK {\n}', undefined, '10.77.2.21').replace('100 80', '100 0'), ({ services }) => services[0].realservers.map(({ port, checks }) => [port, checks.length]), [[8080, 0]]],
   ['TCP_CHECK { … }', service('', undefined, 'fwmark 4', '10.77.2.21'), (config) => getCheck(config).target.port, 80],
   ['lvs_method', service('real_server 10.77.2.21 80 {\nlvs_method DR\n}', '', undefined, '10.77.2.21 8080'), ({ services }) => services[0].mode, 'dr'],
   ['sorry_server', service('sorry_server fd00::9 80\nlb_kind TUN', '', 'fwmark 4'), ({ services }) => services[0].sorry, null],
@@ -81,6 +83,18 @@ it.each([
   expect(notes).toContainEqual(expect.objectContaining({ kind: 'decide', what }));
   expect([config, lost]).toEqual([importText(build('')).config, []]);
   expect(config).not.toBeNull();
+});
+
+it.each([
+  ['SMTP_CHECK', 'bindto fd00::1', 'connect_ip 10.77.2.51'],
+  ['TCP_CHECK', 'bindto 10.77.1.11', 'connect_ip fd00::2'],
+])('reports both lines of a %s with %s and then %s', (kind, ...lines) => {
+  expect(importText(inCheck(kind, lines.join('\n'))).lost).toEqual(lines);
+});
+
+it('keeps the bindto of an SMTP_CHECK that a later connect_ip matches', () => {
+  const { config, lost } = importText(inCheck('SMTP_CHECK', 'bindto fd00::1\nconnect_ip fd00::2'));
+  expect([getCheck(config).target.from?.address, lost]).toEqual(['fd00::1', []]);
 });
 
 it.each([

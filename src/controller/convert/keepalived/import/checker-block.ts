@@ -34,10 +34,10 @@ interface CheckerState {
   virtualhost: Entry | null;
   port: number;
   connect: Entry | null;
-  /** The address to which the check connects. */
-  address: Address;
-  /** The `bindto` statements. */
-  readonly sources: { readonly statement: Statement; readonly address: Address }[];
+  /** The address to which the check connects. SMTP_CHECK gets its default only at the end (check_smtp.c). */
+  address: Address | null;
+  /** The last `bindto`, unless keepalived rejected it. */
+  source: { readonly statement: Statement; readonly address: Address } | null;
   sourcePort: Entry | null;
   readonly more: Map<string, Entry>;
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
@@ -67,9 +67,9 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     virtualhost: inherited.virtualhost,
     port: inherited.port,
     connect: null,
-    address: inherited.address,
+    address: keyword === 'SMTP_CHECK' ? null : inherited.address,
     argument: null,
-    sources: [],
+    source: null,
     sourcePort: null,
     more: new Map(),
     sni: false,
@@ -87,7 +87,9 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
   const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK';
   if (hasPort && state.port === 0 && checks.length > 0)
     notes.add('lost', statement.at, formatStatement(statement), NO_PORT_REASON);
-  const from = [buildSourceAddress(state, notes), hasPort ? state.sourcePort : null];
+  dropUnusableSource(state, state.address ?? inherited.address, notes);
+  const { source, sourcePort } = state;
+  const from = [source && entry('address', source.address, source.statement.at), hasPort ? sourcePort : null];
   return checks.map((head) =>
     map(
       ...head,
@@ -100,18 +102,16 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
 }
 
 /** keepalived ignores a `bindto` of the other address family. In SMTP_CHECK it uses it, and the check always fails. */
-function buildSourceAddress({ sources, address: target }: CheckerState, notes: ImportNotes): Entry | null {
-  const unusable = sources.filter(({ address }) => getFamily(address) !== getFamily(target));
-  for (const { statement } of unusable)
-    notes.add(
-      'lost',
-      statement.at,
-      formatStatement(statement),
-      `the check connects to ${target}, which has the other address family`,
-    );
-  const last = sources.at(-1);
-  return last === undefined || unusable.includes(last) ? null : entry('address', last.address, last.statement.at);
+function dropUnusableSource(state: CheckerState, target: Address, notes: ImportNotes): void {
+  if (state.source === null || getFamily(state.source.address) === getFamily(target)) return;
+  const { statement } = state.source;
+  const reason = `the address of the check at this line is ${target}, which has the other address family`;
+  notes.add('lost', statement.at, formatStatement(statement), reason);
+  state.source = null;
 }
+
+const CONNECT_FAMILY_REASON =
+  'keepalived rejects this line, because the bindto above it has the other address family; the topology connects to this address';
 
 const NO_PORT_REASON =
   'without a port in the real_server or connect_port, keepalived connects to port 0 and the check fails; the topology checks a port of the service, or the usual port';
@@ -129,11 +129,16 @@ function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordH
     },
     connect_ip: (statement) => {
       const address = parseAddressArgument(statement, notes);
-      if (address !== undefined) Object.assign(state, { address, connect: entry('address', address, statement.at) });
+      if (address === undefined) return;
+      if (state.source !== null && getFamily(state.source.address) !== getFamily(address))
+        notes.add('lost', statement.at, formatStatement(statement), CONNECT_FAMILY_REASON);
+      Object.assign(state, { address, connect: entry('address', address, statement.at) });
     },
     bindto: (statement) => {
       const address = parseAddressArgument(statement, notes);
-      if (address !== undefined) state.sources.push({ statement, address });
+      if (address === undefined) return;
+      state.source = { statement, address };
+      if (state.address !== null) dropUnusableSource(state, state.address, notes);
     },
     bind_port: (statement) => {
       const port = readInteger(statement, PORT, notes);

@@ -36,16 +36,17 @@ export function buildDestinations(
   const entries = Map.groupBy(servers, (server) => `${server.address} ${getPort(server)}`);
   const unique = [...entries.values()].flatMap((same) => selectFirst(same, notes));
   const hosts = Map.groupBy(unique, ({ address }) => address);
-  return unique.map((server) => {
+  const isRepeated = ({ address }: RealServer): boolean => hosts.get(address)?.length !== 1;
+  const portless = new Set(unique.filter((server) => isRepeated(server) && getPort(server) === 0));
+  for (const { statement } of portless) notes.add('lost', statement.at, formatStatement(statement), MIXED_PORTS_REASON);
+  const kept = unique.filter((server) => !portless.has(server));
+  return kept.map((server) => {
     const { statement, address, weight, thresholds, policy } = server;
     const { at } = statement;
     if (!isNat) reportIgnoredPort(server, ports, notes);
     const port = getPort(server);
-    // A realserver with several ports needs the port in each of its entries.
-    const isRepeated = hosts.get(address)?.length !== 1;
-    if (isRepeated && port === 0) notes.add('lost', at, formatStatement(statement), MIXED_PORTS_REASON);
     const parts = [
-      ...(port !== 0 && (port !== servicePort || isRepeated) ? [entry('port', port, at)] : []),
+      ...(port !== 0 && (port !== servicePort || isRepeated(server)) ? [entry('port', port, at)] : []),
       ...(weight === 1 ? [] : [entry('weight', weight, at)]),
       ...thresholds,
     ];
@@ -55,7 +56,8 @@ export function buildDestinations(
 }
 
 const OTHER_METHOD_REASON = 'all realservers of a service use the `mode` and `tunnel` of the first one';
-const MIXED_PORTS_REASON = 'a host that is listed several times needs a port in each entry';
+const MIXED_PORTS_REASON =
+  'this entry is left out with its checks and commands, because a host that is listed several times needs a port in each entry';
 
 /** The kernel has one entry for each address and port, and keepalived ignores the error for a second one. */
 function selectFirst([first, ...others]: readonly RealServer[], notes: ImportNotes): RealServer[] {
