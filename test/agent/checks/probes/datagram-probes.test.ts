@@ -329,7 +329,7 @@ describe('ping', () => {
     ],
     [
       'a damaged reply',
-      (request) => [Uint8Array.from(reply(request)).fill(7, 30, 31)],
+      (request) => [reply(request).map((byte, index) => (index === 30 ? ~byte : byte))],
       /did not answer within 100 ms$/,
     ],
     ['an unreachable host', () => 'EHOSTUNREACH', /^127\.0\.0\.1 is unreachable: /],
