@@ -63,11 +63,11 @@ function isAdvertisement(setup: InstanceSetup, received: ReceivedPacket, length:
     source !== setup.source,
     setup.transport === 'unicast' || (destination === setup.group && ttl === 255),
     setup.transport === 'multicast' || (destination !== setup.group && setup.peers.includes(source)),
-    // 5.2.1 to 5.2.5: version and type, VRID, at least one address, exact length.
+    // 5.2.1 to 5.2.5: version and type, VRID, at least one address (not in RFC 3768), exact length.
     payload.length >= 8,
     byte(0) === version * 16 + 1,
     byte(1) === setup.vrid,
-    byte(3) >= 1,
+    version === 2 || byte(3) >= 1,
     payload.length === 8 + byte(3) * (family === 4 ? 4 : 16) + (version === 2 ? 8 : 0),
     // 5.2.8: version 2 has no pseudo-header. Version 3 requires one over IPv6 and allows both forms over IPv4.
     (family === 4 && onesSum(payload) === 0xffff) ||
