@@ -5,6 +5,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { withRealtimePriority } from '../realtime.ts';
 import { retryBecause } from '../retry.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
@@ -115,7 +116,7 @@ describe.each([
         const line = showAddress(`${text}`).split(/\s+/)[3];
         // Real-time priority keeps the gap short on a loaded machine.
         const script = `ip addr del ${line} dev eth1; sleep 0.05; ${text === own ? restoreCommand : ':'}`;
-        lan.exec('a', 'chrt', '--rr', '20', 'sh', '-c', script);
+        lan.exec('a', ...withRealtimePriority(['sh', '-c', script]));
         await capture.next(own, Date.now());
       }
       await waitUntil('the VIPs are present', () => all.every((text) => lan.hasAddress('a', text)));

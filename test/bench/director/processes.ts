@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
+import { withRealtimePriority } from '../../realtime.ts';
 
 const DIST = resolve(import.meta.dirname, '../../../dist');
 /** The unit of CPU times in /proc. sysconf(_SC_CLK_TCK) is 100 on all supported systems. */
@@ -36,7 +37,8 @@ export function startVrrp(folder: string, prefix: readonly string[] = []): Child
   const paths = ['--config', config, '--socket', vrrpSocket, '--handover', join(folder, 'handover')];
   const stateFiles = ['--protections', join(folder, 'hmac.json'), '--clocks', join(folder, 'clocks.json')];
   const program = [process.execPath, ...VRRP_NODE_OPTIONS, join(DIST, 'vrrp.mjs'), ...paths, ...stateFiles];
-  return startProcess([...prefix, 'chrt', '--rr', '50', ...program]);
+  const { instances } = JSON.parse(readFileSync(config, 'utf8')).config;
+  return startProcess([...prefix, ...withRealtimePriority(program, instances.length)]);
 }
 
 /** The process inherits stdout and stderr, which are shown if the benchmark produces no result. */

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import type { Config } from '../../../src/model/config/config.ts';
+import { withRealtimePriority } from '../../realtime.ts';
 import type { VrrpLan } from './lan.ts';
 import { waitUntil } from './wait-until.ts';
 
@@ -25,6 +26,7 @@ export class VrrpAgent {
   readonly #socketPath: string;
   readonly #handoverPath: string;
   readonly #configPath: string;
+  #instanceCount = 0;
   #child: ChildProcess | undefined;
   #socket: Socket | undefined;
   #report: Extract<FromVrrp, { type: 'report' }> | undefined;
@@ -39,6 +41,7 @@ export class VrrpAgent {
   }
 
   writeConfig(config: Config): void {
+    this.#instanceCount = config.instances?.length ?? 0;
     writeFileSync(this.#configPath, JSON.stringify({ generation: 1, hash: 'x', self: this.#host, config }));
   }
 
@@ -54,7 +57,7 @@ export class VrrpAgent {
     const program = [process.execPath, ...VRRP_NODE_OPTIONS, PROCESS, ...files, ...state, ...extraArgs];
     const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
     // Use real-time scheduling like the unit, so that machine load does not distort timings.
-    const child = this.#lan.spawn(this.#host, ['chrt', '--rr', '20', ...command]);
+    const child = this.#lan.spawn(this.#host, withRealtimePriority(command, this.#instanceCount));
     child.stdout?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     child.stderr?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     this.#child = child;
