@@ -137,7 +137,9 @@ function findVrrpRestartReason(
   const state = facts.agent?.state;
   const running = state?.vrrp.release ?? state?.release ?? facts.agent?.current ?? null;
   if (running === null || running === context.release) return null;
-  if (facts.agent?.vrrpParts[running] === context.vrrpParts) return null;
+  // An upgrade deletes all releases but the current one, and the process must not run from a deleted release.
+  const staysInstalled = facts.agent?.current === running || facts.agent?.current === context.release;
+  if (staysInstalled && facts.agent?.vrrpParts[running] === context.vrrpParts) return null;
   return { verb: 'reload', why: `currently running release ${running.slice(0, 12)}` };
 }
 

@@ -435,6 +435,20 @@ const CASES: readonly Case[] = [
     expected: ['systemctl restart lvs-agent.service'],
   },
   {
+    title: 'reloads an unchanged VRRP process if the upgrade deletes its release',
+    operation: agentOperation,
+    desired: director,
+    facts: {
+      ...converged,
+      agent: runningAgent({
+        current: 'aa',
+        state: agentState({ release: 'aa', vrrp: { ...agentState().vrrp, release: '99' } }),
+        vrrpParts: { '99': 'b0', aa: 'b0', bb: 'b0' },
+      }),
+    },
+    expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
+  },
+  {
     title: 'reloads the VRRP process if the hash of the running one is unknown',
     operation: agentOperation,
     desired: director,
