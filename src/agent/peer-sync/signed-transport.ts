@@ -9,8 +9,8 @@ import type { DatagramSocket, Datagrams } from '../kernel/peer-udp-sockets.ts';
 import { signDatagram, verifyDatagram } from './datagram-signature.ts';
 import { PeerSyncKeys } from './shared-keys.ts';
 
-/** The maximum size of a valid peer sync datagram. */
-const MAX_DATAGRAM_BYTES = 16_384;
+/** The maximum size of a valid peer sync datagram. It is large only with hundreds of VRRP instances. */
+const MAX_DATAGRAM_BYTES = 60_000;
 
 export interface SignedTransportOptions {
   readonly datagrams: Datagrams;

@@ -18,9 +18,14 @@
  * Type 5 has the digest of the sender's blocks. Type 6 has blocks, each as one string of JSON. Type 7 lists the virtual
  * routers whose connections the sender relays to the old MASTER, one address each.
  *
+ * A list of more than 255 virtual routers is packed, and goes in type 8 (masters), 9 (in place of type 1) or 10 (in
+ * place of type 7). Releases before 0.12.0 then see the first 255 masters and neither of the other lists. A packed list
+ * is sorted, and each address is: characters shared with the previous one (1) | length of the rest (1) | the rest.
+ *
  * The HMAC is added and verified in src/agent/peer-sync. This module handles only the bytes before it.
  */
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
+import { packTexts, unpackTexts } from './packed-texts.ts';
 
 /** A weight override for one realserver, or a tombstone that records the removal of an override. Times are epoch ms. */
 export interface PeerOverrideEntry {
@@ -91,27 +96,42 @@ const PART_KEYED_HASHES = 4;
 const [PART_BLOCK_DIGEST, PART_BLOCKS] = [5, 6] as const;
 /** The type code of the optional message part that carries `relayedVips`. */
 const PART_RELAYED = 7;
+/** The type codes of the optional message parts that carry the packed lists. */
+const [PART_PACKED_MASTERS, PART_PACKED_DEGRADED, PART_PACKED_RELAYED] = [8, 9, 10] as const;
+const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
 /**
- * Encodes a message without its HMAC. Limits: integers from 0 to 2^53 − 1, 32-bit weights, strings of up to 65,535
- * bytes, and 255 addresses in `masters`.
+ * Encodes a message without its HMAC. Limits: integers from 0 to 2^53 − 1, 32-bit weights, and strings of up to 65,535
+ * bytes.
  */
 export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
-  const writer = new Writer(512).u32(MAGIC).u8(VERSION).u8(message.masters.length).u16(message.entries.length);
+  const masters = message.masters.slice(0, MAX_PLAIN_ADDRESSES);
+  const writer = new Writer(512).u32(MAGIC).u8(VERSION).u8(masters.length).u16(message.entries.length);
   writer.u64(message.startedAt).u64(message.counter).u64(message.sentAt).u64(message.generation);
-  const { cluster, director, hash, digest, masters } = message;
+  const { cluster, director, hash, digest } = message;
   for (const text of [cluster, director, hash, digest, ...masters]) writeText(writer, text);
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
-  if (message.degradedVips !== null) writePart(writer, PART_DEGRADED, message.degradedVips);
+  if (message.degradedVips !== null) writeList(writer, PART_DEGRADED, PART_PACKED_DEGRADED, message.degradedVips);
   if (message.namesOf !== undefined) writePart(writer, PART_NAMES_OF, [message.namesOf]);
   if (message.isRecipientRemoved) writePart(writer, PART_REMOVED, []);
   if (message.acceptsKeyedHashes) writePart(writer, PART_KEYED_HASHES, []);
   if (message.blockDigest !== undefined) writePart(writer, PART_BLOCK_DIGEST, [message.blockDigest]);
   if (message.blocks !== undefined) writePart(writer, PART_BLOCKS, message.blocks);
-  if (message.relayedVips !== undefined) writePart(writer, PART_RELAYED, message.relayedVips);
+  if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
+  if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
+}
+
+function writeList(writer: Writer, plainType: number, packedType: number, addresses: readonly string[]): void {
+  if (addresses.length > MAX_PLAIN_ADDRESSES) writePacked(writer, packedType, addresses);
+  else writePart(writer, plainType, addresses);
+}
+
+function writePacked(writer: Writer, type: number, addresses: readonly string[]): void {
+  const bytes = packTexts(addresses);
+  writer.u8(type).u16(bytes.length).bytes(bytes);
 }
 
 function writePart(writer: Writer, type: number, texts: readonly string[]): void {
@@ -176,7 +196,7 @@ type OptionalParts = Pick<
   'degradedVips' | 'namesOf' | 'isRecipientRemoved' | 'acceptsKeyedHashes' | 'blockDigest' | 'blocks' | 'relayedVips'
 >;
 
-function readOptionalParts(reader: Reader): OptionalParts {
+function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
   const parts = new Map<number, Uint8Array>();
   while (reader.remaining >= 3) {
     const [type, length] = [reader.u8(), reader.u16()];
@@ -184,12 +204,23 @@ function readOptionalParts(reader: Reader): OptionalParts {
     const bytes = reader.bytes(length);
     if (!parts.has(type)) parts.set(type, bytes);
   }
+  return parts;
+}
+
+function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyncMessage, 'masters'>> {
+  const parts = splitParts(reader);
   const [namesOf] = readTexts(parts.get(PART_NAMES_OF)) ?? [];
   const [blockDigest] = readTexts(parts.get(PART_BLOCK_DIGEST)) ?? [];
   const blocks = readTexts(parts.get(PART_BLOCKS));
-  const relayedVips = readTexts(parts.get(PART_RELAYED));
+  const readPacked = (type: number): string[] | undefined => {
+    const part = parts.get(type);
+    return part && unpackTexts(part);
+  };
+  const masters = readPacked(PART_PACKED_MASTERS);
+  const relayedVips = readPacked(PART_PACKED_RELAYED) ?? readTexts(parts.get(PART_RELAYED));
   return {
-    degradedVips: readTexts(parts.get(PART_DEGRADED)),
+    ...(masters && { masters }),
+    degradedVips: readPacked(PART_PACKED_DEGRADED) ?? readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
     ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),
     ...(parts.has(PART_KEYED_HASHES) ? { acceptsKeyedHashes: true } : {}),

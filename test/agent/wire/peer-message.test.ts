@@ -46,6 +46,14 @@ describe('a peer sync message', () => {
     expect(hex(encodePeerMessage(message))).toBe(hex(fromHex(WRITTEN)));
   });
 
+  it.each([255, 256, 2000])('carries %i virtual routers in each list', (count) => {
+    const vips = Array.from({ length: count }, (_, index) => `2001:db8:0:1::${index.toString(16)}`).sort();
+    const large = { ...message, masters: vips, degradedVips: vips, relayedVips: vips };
+    const bytes = encodePeerMessage(large);
+    expect(decodePeerMessage(bytes)).toEqual(large);
+    expect([bytes[5], bytes.length < 24_000]).toEqual([255, true]);
+  });
+
   it('is decoded even if a newer release appends data', () => {
     expect(decodePeerMessage(fromHex(WRITTEN))).toEqual(message);
     expect(decodePeerMessage(fromHex(`${WRITTEN} 0badcafe`))).toEqual(message);
