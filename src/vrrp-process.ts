@@ -27,7 +27,8 @@ import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-sto
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
 import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
 import { MasterRecordStore } from './agent/vrrp/process/master-record-store.ts';
-import { lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
+import { createLoadMeter, OverloadGuard } from './agent/vrrp/process/overload-guard.ts';
+import { createRealtimeSwitch, lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
 import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
 
 const { values } = parseArgs({
@@ -62,11 +63,12 @@ if (values['in-turn']) {
   await waitForActivation(activationSocket, () => process.exit(0));
   activationSocket.unref();
 }
+const timing = { clock, afterInput: setImmediate };
 const addresses = openAddresses(rawio);
 const stop = startVrrpProcess(
   values,
   {
-    clock,
+    ...timing,
     addresses,
     macvlans: openMacvlans(rawio),
     routes: openRoutes(rawio),
@@ -74,13 +76,13 @@ const stop = startVrrpProcess(
     frames: openFrameSender(rawio),
     claims: openClaimListener(rawio),
     log,
-    afterInput: setImmediate,
     release: readRunningRelease(import.meta.dirname).hash,
     lacksRealtime: lacksRealtimePriority(process.env),
     clocks: openClockOffsetStore(values.clocks),
-    masterRecords: new MasterRecordStore(`${values.socket.replace(/\.sock$/, '')}-masters.json`),
+    masterRecords: new MasterRecordStore({ ...timing, path: `${values.socket.replace(/\.sock$/, '')}-masters.json` }),
   },
   openServiceManager(rawio, process.env),
+  new OverloadGuard({ log, measureLoad: createLoadMeter(), setRealtime: createRealtimeSwitch(rawio) }),
 );
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {

@@ -239,17 +239,18 @@ export class Components {
     { clock, journal, vrrpSocket }: ComponentsOptions,
     getInitialMessages: SupervisorHooks['getInitialMessages'],
   ): VrrpClient {
+    let hasTransition = false;
     return new VrrpClient({
       path: vrrpSocket,
       clock,
       getInitialMessages,
       onTransition: (transition) => {
-        setImmediate(() => this.holdManager.peerSync.broadcast()); // deferred, because the updated report follows the transition
+        hasTransition = true;
         this.notifications.onTransition(transition);
         this.handOvers.onTransition(transition.instance, transition.to);
       },
       onFirstReport: (instances) => this.notifications.onConnected(instances),
-      onRelay: ({ instance, to }) => void this.handOvers.prepareRelay(instance, to),
+      onRelay: ({ instance, to }) => this.handOvers.prepareRelay(instance, to),
       onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
       onLowerPriority: (event) => this.notifications.onLowerPriority(event),
       onReport: (instances) => {
@@ -257,6 +258,8 @@ export class Components {
         this.localDelivery.updateRoles(instances);
         this.handOvers.onReport(instances);
         this.notifications.onReport(instances);
+        if (hasTransition) this.holdManager.peerSync.broadcast();
+        hasTransition = false;
       },
       onAlive: (alive) => {
         if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');

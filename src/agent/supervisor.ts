@@ -132,7 +132,7 @@ export class Supervisor {
     const [errors] = await Promise.all([ipvsController.configure(next), this.blocks.configure(next)]);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
-    const rejection = await vrrpClient.configure(next.config);
+    const rejection = await vrrpClient.configure();
     trackers.scheduleUpdate();
     if (rejection !== null) return [`the VRRP process rejected it: ${rejection}`];
     holdManager.releaseObsoleteJoins(next);
@@ -226,14 +226,14 @@ export class Supervisor {
   }
 
   /**
-   * Returns the messages to send to the VRRP process on a new connection. They include the configuration, because
+   * Returns the messages to send to the VRRP process on a new connection. It must read the configuration again, because
    * either process may have been down when the configuration changed.
    */
   #getInitialMessages(): ToVrrp[] {
     const { activeConfig, trackers, holdManager } = this.#components;
     const { stored } = activeConfig;
     return [
-      ...(stored === null ? [] : [{ type: 'config', config: stored.config } as const]),
+      ...(stored === null ? [] : [{ type: 'config', config: {} } as const]),
       trackers.getInitialMessage(),
       holdManager.getInitialMessage(),
       ...(this.#isReady ? [{ type: 'ready' } as const] : []),

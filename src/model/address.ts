@@ -35,7 +35,23 @@ export function addressFromBytes(bytes: Uint8Array): Address {
 /** Converts an address to 4 bytes (IPv4) or 16 bytes (IPv6) in network byte order. */
 export function addressToBytes(address: Address): Uint8Array {
   if (getFamily(address) === 4) return ipv4ToBytes(address);
-  return Uint8Array.from(ipaddr.parse(address).toByteArray());
+  return address.includes('.') ? Uint8Array.from(ipaddr.parse(address).toByteArray()) : ipv6ToBytes(address);
+}
+
+/** Like {@link ipv4ToBytes}. Each VRRP advertisement needs several conversions. */
+function ipv6ToBytes(address: Address): Uint8Array {
+  const bytes = new Uint8Array(16);
+  const [head = [], tail = []] = address.split('::').map((half) => (half === '' ? [] : half.split(':')));
+  const putGroups = (groups: readonly string[], start: number): void => {
+    for (const [index, group] of groups.entries()) {
+      const value = Number.parseInt(group, 16);
+      bytes[2 * (start + index)] = value >> 8;
+      bytes[2 * (start + index) + 1] = value & 0xff;
+    }
+  };
+  putGroups(head, 0);
+  putGroups(tail, 8 - tail.length);
+  return bytes;
 }
 
 /**

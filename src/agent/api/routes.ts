@@ -234,8 +234,10 @@ function endLameDuck({ supervisor }: ApiContext, { body }: ApiRequest): ApiRespo
 }
 
 async function endRelay({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const { instance } = validate(z.object({ instance: z.string() }), body, 'relay');
-  return { json: { instance, ended: await supervisor.handOvers.endRelays(instance, 'requested by an operator') } };
+  const schema = z.object({ instance: z.string(), others: z.optional(z.array(z.string())) });
+  const { instance, others = [] } = validate(schema, body, 'relay');
+  const ended = await supervisor.handOvers.endRelays([instance, ...others], 'requested by an operator');
+  return { json: { instance, ended } };
 }
 
 function hold({ supervisor, wall }: ApiContext, { body }: ApiRequest): ApiResponse {

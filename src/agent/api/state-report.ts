@@ -18,10 +18,9 @@ import { formatHmacAlarms } from '../../model/status/vrrp-hmac-status.ts';
 import { formatRouteAlarms } from '../../model/status/vrrp-route-status.ts';
 import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
 import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
-import type { Report } from '../failover/vrrp-client.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
-import type { InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
+import type { FullReport, InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 
 export interface StateInputs {
   readonly config: Config | null;
@@ -46,7 +45,7 @@ export interface StateInputs {
   readonly neverServed: string[];
   /** The sysctls that the agent has changed temporarily and will restore. */
   readonly lent: NonNullable<AgentState['lent']>;
-  readonly vrrp: { readonly alive: boolean; readonly report: Report | undefined };
+  readonly vrrp: { readonly alive: boolean; readonly report: FullReport | undefined };
   /**
    * Returns why a tracked script last failed, or why a tracked file cannot be checked. Returns null if there is no
    * problem.

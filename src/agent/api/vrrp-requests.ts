@@ -9,6 +9,8 @@ import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 
 const NO_REALTIME_ALARM =
   'the VRRP process has no real-time priority, so high load can cause a needless failover; with cgroup v1, turn off the CPU controller (CPUAccounting, CPUQuota) in all units, then run `systemctl restart lvs-vrrp`';
+const OVERLOAD_ALARM =
+  'the VRRP process cannot keep up, so advertisements are late and roles can move; raise `advert_interval`, use fewer instances or a faster CPU, or block a flood of VRRP packets';
 
 export class VrrpRequests {
   readonly #vrrpClient: VrrpClient;
@@ -86,6 +88,7 @@ export function getVrrpAlarms({ isAlive, configError, report }: VrrpClient, stor
     return [
       ...(configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`]),
       ...(report?.lacksRealtime ? [NO_REALTIME_ALARM] : []),
+      ...(report?.isOverloaded ? [OVERLOAD_ALARM] : []),
     ];
   const { self, config } = stored ?? {};
   const needsVrrp =

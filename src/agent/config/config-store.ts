@@ -1,5 +1,5 @@
 /**
- * Stores the active configuration (config.json, also read by the VRRP process) and the last one known to work
+ * Stores the active configuration (config.json), the VRRP process's part of it, and the last one known to work
  * (last-good.json).
  */
 import { join } from 'node:path';
@@ -7,9 +7,11 @@ import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { storedConfigSchema } from './config-schema.ts';
+import { writeVrrpConfig } from './vrrp-config-file.ts';
 
 export class ConfigStore {
   readonly #path: string;
+  readonly #journal: Journal;
   readonly #current: StateFile<StoredConfig>;
   readonly #lastGood: StateFile<StoredConfig>;
 
@@ -23,6 +25,7 @@ export class ConfigStore {
       writeFailedCode: 'config.write_failed',
     } as const;
     this.#path = path;
+    this.#journal = journal;
     this.#current = new StateFile<StoredConfig>({
       ...shared,
       path,
@@ -43,7 +46,10 @@ export class ConfigStore {
     const current = this.#current.read();
     const lastGood = this.#lastGood.read();
     const problem = this.#current.readProblem;
-    if (problem === null) return { stored: current ?? null, error: null };
+    if (problem === null) {
+      this.#saveVrrpPart(current ?? null);
+      return { stored: current ?? null, error: null };
+    }
     if (lastGood !== undefined) this.#current.write(lastGood);
     return { stored: lastGood ?? null, error: `cannot load ${this.#path}: ${problem}` };
   }
@@ -54,10 +60,20 @@ export class ConfigStore {
    */
   save(stored: StoredConfig | null): void {
     this.#current.writeOrThrow(stored ?? undefined);
+    this.#saveVrrpPart(stored);
   }
 
   /** Saves a configuration that was applied successfully as last-good.json. */
   saveLastGood(stored: StoredConfig): void {
     this.#lastGood.write(stored);
+  }
+
+  #saveVrrpPart(stored: StoredConfig | null): void {
+    try {
+      writeVrrpConfig(this.#path, stored);
+    } catch (error) {
+      const message = `cannot save the VRRP part of ${this.#path}, so the VRRP process reads the whole file`;
+      this.#journal.log('warning', 'config.write_failed', `${message}: ${(error as Error).message}`);
+    }
   }
 }

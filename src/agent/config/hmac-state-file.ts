@@ -3,11 +3,11 @@
  * VRRP process reads it.
  */
 
-import { readJson } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';
 import { readStateFile } from '../runtime/state-file.ts';
 import { type KeyRotations, startRotation } from '../vrrp/protocol/key-rotation.ts';
 import { hmacConfigSchema, ROTATIONS_FORMAT } from './hmac-schema.ts';
+import { readWithoutServices } from './vrrp-config-file.ts';
 
 export interface HmacStatePaths {
   readonly hmacState: string;
@@ -25,7 +25,7 @@ export function readHmacState({ hmacState, lastGood }: HmacStatePaths): KeyRotat
   const { value, problem } = readStateFile(hmacState, ROTATIONS_FORMAT);
   if (value !== undefined) return value;
   if (problem !== null) throw new Error(`cannot read ${hmacState}: ${problem}`);
-  const lastGoodConfig = readJson(lastGood);
+  const lastGoodConfig = readWithoutServices(lastGood);
   if (lastGoodConfig === undefined) return undefined;
   const { instances } = validate(hmacConfigSchema, lastGoodConfig, lastGood).config;
   return Object.fromEntries(

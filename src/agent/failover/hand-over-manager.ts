@@ -82,6 +82,11 @@ export class HandOverManager {
   readonly #options: HandOverManagerOptions;
   readonly #file: StateFile<readonly RelayRequest[]>;
   #relays: readonly RelayProgress[];
+  /** The relays that wait for `#installing` to end. */
+  readonly #requested: RelayRequest[] = [];
+  #installing: Promise<void> = Promise.resolve();
+  /** The new state of each instance that still has a relay but is no longer MASTER. */
+  readonly #lostRoles = new Map<string, string>();
   /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
   /**
@@ -171,30 +176,33 @@ export class HandOverManager {
    * Prepares a planned takeover: makes this director forward existing connections to the current MASTER at address
    * `to`. Then sends `relay-ready` to the VRRP process, which waits for that message before it becomes MASTER.
    */
-  async prepareRelay(instance: string, to: string): Promise<void> {
-    const { journal, config, apply, send } = this.#options;
-    const order = this.#buildRelayOrder(instance, to);
-    const currentConfig = config();
-    if (currentConfig !== null && order !== undefined && isRelayed(currentConfig, order)) {
-      this.#saveRelays([
-        ...this.#relays.filter((relay) => relay.order.instance !== instance),
-        createRelayProgress(order),
-      ]);
-      await apply(`taking over ${instance} from ${to}`);
-      this.#isMarked = this.#options.hasMarks();
-      this.#updateSysctls(this.#options.instances() ?? []);
-      await this.#expireClosedConnections(currentConfig, instance);
-      journal.log(
-        'info',
-        'vrrp.relay_started',
-        `${instance}: relaying connections that are not synced yet to the previous MASTER ${to}`,
-        {
-          instance,
-          to,
-        },
-      );
+  prepareRelay(instance: string, to: string): void {
+    const [config, order] = [this.#options.config(), this.#buildRelayOrder(instance, to)];
+    if (config === null || order === undefined || !isRelayed(config, order))
+      this.#options.send({ type: 'relay-ready', instance });
+    else if (this.#requested.push(order) === 1)
+      this.#installing = this.#installing.then(() => this.#installRelays(this.#requested.splice(0)));
+  }
+
+  /** Installs all relays that were requested during the previous call, because each call reconciles the whole table. */
+  async #installRelays(orders: readonly RelayRequest[]): Promise<void> {
+    const names = new Map(orders.map((order) => [order.instance, order]));
+    const kept = this.#relays.filter(({ order }) => !names.has(order.instance));
+    this.#saveRelays([...kept, ...[...names.values()].map(createRelayProgress)]);
+    const more = names.size > 1 ? ` and ${names.size - 1} more` : '';
+    await this.#options.apply(`taking over ${orders[0]?.instance}${more} from ${orders[0]?.to}`);
+    this.#isMarked = this.#options.hasMarks();
+    this.#updateSysctls(this.#options.instances() ?? []);
+    void this.#confirmRelays([...names.values()]);
+  }
+
+  async #confirmRelays(orders: readonly RelayRequest[]): Promise<void> {
+    await this.#expireClosedConnections(orders.map(({ instance }) => instance));
+    for (const { instance } of orders) this.#options.send({ type: 'relay-ready', instance });
+    for (const { instance, to } of orders) {
+      const message = `${instance}: relaying connections that are not synced yet to the previous MASTER ${to}`;
+      this.#options.journal.log('info', 'vrrp.relay_started', message, { instance, to });
     }
-    send({ type: 'relay-ready', instance });
   }
 
   /**
@@ -202,14 +210,16 @@ export class HandOverManager {
    * client may have reused the source port of a closed connection for a new one through the old MASTER. The stale entry
    * would then send those packets to the wrong realserver.
    */
-  async #expireClosedConnections(config: Config, name: string): Promise<void> {
+  async #expireClosedConnections(instances: readonly string[]): Promise<void> {
     const { self, closed, journal } = this.#options;
-    const endpoint = findSyncEndpoint(config, self());
-    const instance = config.instances.find((candidate) => candidate.name === name);
-    if (endpoint === undefined || instance === undefined) return;
-    const vips = [...instance.vips, ...instance.extraVips].map(({ address }) => address);
+    const config = this.#options.config();
+    const endpoint = config === null ? undefined : findSyncEndpoint(config, self());
+    if (config === null || endpoint === undefined) return;
     try {
-      await closed.expire(vips, endpoint);
+      await closed.expire(
+        instances.flatMap((name) => [...listInstanceVips(config, name)]),
+        endpoint,
+      );
     } catch (error) {
       journal.log(
         'warning',
@@ -228,11 +238,11 @@ export class HandOverManager {
   }
 
   /**
-   * Stops forwarding the connections of an instance to the old MASTER.
+   * Stops forwarding the connections of some instances to the old MASTER.
    * @returns the number of relays (forwarding setups) that were ended
    */
-  async endRelays(instance: string, reason: string): Promise<number> {
-    const ended = this.#relays.filter(({ order }) => order.instance === instance);
+  async endRelays(instances: readonly string[], reason: string): Promise<number> {
+    const ended = this.#relays.filter(({ order }) => instances.includes(order.instance));
     if (ended.length > 0) await this.#removeRelays(ended, () => reason);
     return ended.length;
   }
@@ -264,8 +274,18 @@ export class HandOverManager {
     this.#lameDucks.delete(instance);
     if (to === 'MASTER')
       this.#relays = this.#relays.map((relay) => (isForInstance(relay) ? { ...relay, wasMaster: true } : relay));
-    else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster))
-      void this.endRelays(instance, `this director is now ${to}`);
+    else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster)) {
+      // The transitions of a mass failover arrive together, and need only one reconciliation.
+      if (this.#lostRoles.size === 0) queueMicrotask(() => this.#endRelaysOfLostRoles());
+      this.#lostRoles.set(instance, to);
+    }
+  }
+
+  #endRelaysOfLostRoles(): void {
+    const states = new Map(this.#lostRoles);
+    this.#lostRoles.clear();
+    const ended = this.#relays.filter(({ order }) => states.has(order.instance));
+    void this.#removeRelays(ended, ({ order }) => `this director is now ${states.get(order.instance)}`);
   }
 
   get #orders(): readonly RelayRequest[] {

@@ -1,11 +1,13 @@
 /** The supervisor's client for the VRRP process. It connects, reconnects after a failure, and exchanges JSON lines. */
 import { createConnection, type Socket } from 'node:net';
-import type { Config } from '../../model/config/config.ts';
 import type { Clock } from '../kernel/clock.ts';
-import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import { createLineReader } from '../runtime/line-reader.ts';
+import { applyChanges } from '../vrrp/protocol/report-changes.ts';
+import type { FromVrrp, FullReport, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
   'report',
+  'changes',
   'transition',
   'configured',
   'recording',
@@ -26,11 +28,6 @@ const CONFIGURE_TIMEOUT_MS = 3_000;
  * Stopping includes flushing the file to disk.
  */
 const RECORD_TIMEOUT_MS = 3_000;
-/**
- * The maximum length of a line from the VRRP process. A longer line cannot be a valid message, so the connection is
- * dropped.
- */
-const MAX_LINE_LENGTH = 1_048_576;
 
 export interface VrrpClientOptions {
   readonly path: string;
@@ -48,7 +45,6 @@ export interface VrrpClientOptions {
   readonly onAlive: (alive: boolean) => void;
 }
 
-export type Report = Extract<FromVrrp, { type: 'report' }>;
 export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
 export class VrrpClient {
@@ -57,7 +53,7 @@ export class VrrpClient {
   #isConnected = false;
   #hasFirstReport = false;
   #wasAlive = false;
-  #report: Report | undefined;
+  #report: FullReport | undefined;
   #configError: string | null = null;
   #connectedMs = 0;
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
@@ -81,7 +77,7 @@ export class VrrpClient {
   }
 
   /** The last report from the VRRP process. The report is kept after that process dies. */
-  get report(): Report | undefined {
+  get report(): FullReport | undefined {
     return this.#report;
   }
 
@@ -106,13 +102,13 @@ export class VrrpClient {
   }
 
   /**
-   * Sends a configuration to the VRRP process.
+   * Tells the VRRP process to read the saved configuration.
    * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process is
    * not connected or does not reply, because the process reads config.json when it starts.
    */
-  configure(config: Config): Promise<string | null> {
+  configure(): Promise<string | null> {
     this.#resolveConfigure?.(null);
-    if (!this.send({ type: 'config', config })) return Promise.resolve(null);
+    if (!this.send({ type: 'config', config: {} })) return Promise.resolve(null);
     const { clock } = this.#options;
     return new Promise((resolve) => {
       const cancel = clock.setTimer(clock.now() + CONFIGURE_TIMEOUT_MS, () => this.#resolveConfigure?.(null));
@@ -159,7 +155,6 @@ export class VrrpClient {
     const socket = createConnection(this.#options.path);
     this.#socket = socket;
     socket.setEncoding('utf8');
-    let rest = '';
     socket.on('connect', () => {
       this.#isConnected = true;
       this.#hasFirstReport = false;
@@ -167,12 +162,7 @@ export class VrrpClient {
       this.#lastReceivedMs = Number.NEGATIVE_INFINITY;
       for (const message of this.#options.getInitialMessages()) this.send(message);
     });
-    socket.on('data', (text: string) => {
-      const lines = (rest + text).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) this.#receive(line);
-      if (rest.length > MAX_LINE_LENGTH) socket.destroy();
-    });
+    socket.on('data', createLineReader({ onLine: (line) => this.#receive(line), onTooLong: () => socket.destroy() }));
     // Ignore errors, because every error is followed by a 'close' event, whose handler reconnects.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClose());
@@ -193,6 +183,8 @@ export class VrrpClient {
     if (message === undefined) return;
     this.#lastReceivedMs = this.#options.clock.now();
     if (message.type === 'report') this.#handleReport(message);
+    if (message.type === 'changes' && this.#report !== undefined)
+      this.#handleReport(applyChanges(this.#report, message));
     if (message.type === 'configured') {
       this.#configError = message.error;
       this.#resolveConfigure?.(message.error);
@@ -205,8 +197,9 @@ export class VrrpClient {
     this.#reportLiveness();
   }
 
-  #handleReport(report: Report): void {
+  #handleReport(report: FullReport): void {
     this.#report = report;
+    if (report.offersChanges) this.send({ type: 'send-changes' });
     this.#options.onReport(report.instances);
     if (this.#hasFirstReport) return;
     this.#hasFirstReport = true;

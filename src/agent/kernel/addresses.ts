@@ -31,6 +31,8 @@ export interface AddressRequest {
   readonly validSeconds: number | null;
 }
 
+export type AddressTarget = Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>;
+
 export interface AddressEvents {
   onLink(link: Link, change: 'new' | 'deleted'): void;
   onAddress(address: KernelAddress, change: 'new' | 'deleted'): void;
@@ -53,10 +55,11 @@ export interface Addresses {
    */
   addresses(): readonly KernelAddress[];
   /**
-   * Adds an address, or renews its lifetime if the address exists. An IPv6 address skips duplicate address detection.
-   * It is also marked deprecated, so that the host does not use it as a source address.
+   * Adds addresses, or renews the lifetime of those that exist. An IPv6 address skips duplicate address detection. It is
+   * also marked deprecated, so that the host does not use it as a source address.
+   * @returns the result of each request
    */
-  add(request: AddressRequest): KernelError | undefined;
+  addAll(requests: readonly AddressRequest[]): (KernelError | undefined)[];
   /**
    * Blocks until the host accepts packets for these addresses. Returns immediately for IPv4.
    *
@@ -66,8 +69,11 @@ export interface Addresses {
    * @returns false after waiting 50 ms without success, or if the kernel cannot be queried
    */
   awaitUsable(added: readonly Pick<AddressRequest, 'address'>[]): boolean;
-  /** Removes an address from an interface. It is not an error if the address does not exist. */
-  remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined;
+  /**
+   * Removes addresses from their interfaces. It is not an error if an address does not exist.
+   * @returns the result for each address
+   */
+  removeAll(targets: readonly AddressTarget[]): (KernelError | undefined)[];
   /**
    * Reports changes of interfaces and addresses to `events`.
    * @returns a function that stops watching

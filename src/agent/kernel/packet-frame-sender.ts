@@ -4,6 +4,7 @@ import { KernelError } from './kernel-error.ts';
 import { AF_PACKET, SOCK_RAW } from './linux-abi.ts';
 import type { Rawio } from './rawio.ts';
 import { encodePacketSockaddr } from './socket-address.ts';
+import { enlargeBuffers } from './socket-buffers.ts';
 
 /**
  * Opens a packet socket for sending raw Ethernet frames.
@@ -13,6 +14,7 @@ export function openFrameSender(rawio: Rawio): FrameSender {
   // With protocol 0 the socket receives no packets, so traffic on the interfaces causes no load.
   const fd = rawio.socket(AF_PACKET, SOCK_RAW, 0);
   if (fd < 0) throw new KernelError({ operation: 'open packet socket', target: '', errno: -fd });
+  enlargeBuffers(rawio, fd);
   return {
     sendFrame: (interfaceName, frame) => {
       const context = { operation: 'send frame', target: `dev ${interfaceName}` };

@@ -21,6 +21,7 @@ import {
 } from './linux-abi.ts';
 import { META, type Rawio, READABLE } from './rawio.ts';
 import { encodePacketSockaddr } from './socket-address.ts';
+import { enlargeBuffers } from './socket-buffers.ts';
 
 /** The size of the receive buffer. It is larger than any ARP message or neighbour advertisement. */
 const RECEIVE_BYTES = 2048;
@@ -92,6 +93,7 @@ function openSocket(rawio: Rawio, interfaceName: string, family: Family): number
   // With protocol 0 the socket receives nothing until it is bound.
   const fd = family === 4 ? rawio.socket(AF_PACKET, SOCK_RAW, 0) : rawio.socket(AF_INET6, SOCK_RAW, IPPROTO_ICMPV6);
   if (fd < 0) return toListenError(interfaceName, fd);
+  enlargeBuffers(rawio, fd);
   const result =
     family === 4 ? rawio.bind(fd, encodePacketSockaddr(ifindex, ETH_P_ARP)) : restrictSocket(rawio, fd, interfaceName);
   if (result >= 0) return fd;

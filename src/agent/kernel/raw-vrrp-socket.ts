@@ -1,5 +1,5 @@
 /**
- * Implements {@link VrrpNetwork} with one raw socket per instance. The socket is reopened when its interface is
+ * Implements {@link VrrpNetwork} with raw sockets. A socket is reopened when its interface is
  * recreated.
  */
 import { type Address, addressFromBytes, getFamily } from '../../model/address.ts';
@@ -10,6 +10,7 @@ import { KernelError } from './kernel-error.ts';
 import { AF_INET, AF_INET6, EAGAIN, ENETDOWN, ENODEV, ENXIO, IPPROTO_VRRP, SOCK_RAW } from './linux-abi.ts';
 import { META, type PollHandle, type Rawio, READABLE } from './rawio.ts';
 import { decodeSockaddr, encodeInetSockaddr, encodePacketInfo } from './socket-address.ts';
+import { enlargeBuffers } from './socket-buffers.ts';
 import type { VrrpHandlers, VrrpNetwork, VrrpPacket, VrrpSocket, VrrpSocketOptions } from './vrrp-socket.ts';
 import { listVrrpSocketOptions } from './vrrp-socket-options.ts';
 
@@ -19,10 +20,11 @@ import { listVrrpSocketOptions } from './vrrp-socket-options.ts';
  */
 const RECEIVE_BYTES = 8192;
 /**
- * The maximum number of reads each time the socket becomes readable, so that a flood of packets does not delay the
- * advertisement timers.
+ * The number of reads each time the socket becomes readable is limited, so that a flood of packets does not delay the
+ * advertisement timers. The limit is this many reads more than {@link VrrpHandlers.countExpected}.
  */
-const MAX_READS_PER_WAKEUP = 64;
+const SPARE_READS = 64;
+const MAX_READS = 4096;
 /** How long to wait before a socket that could not be opened is tried again. */
 const RETRY_INTERVAL_MS = 1_000;
 
@@ -30,6 +32,16 @@ interface Dependencies {
   readonly rawio: Rawio;
   readonly clock: Clock;
   readonly addresses: Addresses;
+}
+
+interface OpenSocket {
+  readonly fd: number;
+  readonly ifindex: number;
+  readonly poll: PollHandle;
+  /** The control message that selects the source address. */
+  readonly control: Uint8Array;
+  /** The socket address of each destination that has been used. */
+  readonly destinations: Map<Address, Uint8Array>;
 }
 
 /**
@@ -48,7 +60,7 @@ class RawVrrpSocket implements VrrpSocket {
   readonly #from = new Uint8Array(28);
   readonly #meta = new Int32Array(META.size);
   readonly #stopWatching: () => void;
-  #open: { readonly fd: number; readonly ifindex: number; readonly poll: PollHandle } | undefined;
+  #open: OpenSocket | undefined;
   #closed = false;
   #cancelRetry: () => void = () => undefined;
 
@@ -70,14 +82,18 @@ class RawVrrpSocket implements VrrpSocket {
   }
 
   send(payload: Uint8Array, destination: Address): KernelError | undefined {
-    const context = { operation: 'send VRRP packet', target: `to ${destination} dev ${this.#options.interface}` };
-    const open = this.#open;
-    if (open === undefined) return new KernelError({ ...context, errno: ENODEV });
-    const to = encodeInetSockaddr(destination, 0, open.ifindex);
-    const control = encodePacketInfo(this.#options.source, open.ifindex);
-    const result = this.#dependencies.rawio.sendmsg(open.fd, payload, to, control, 0);
+    const errno = this.#open === undefined ? ENODEV : this.#sendOn(this.#open, payload, destination);
+    if (errno === 0) return undefined;
+    const target = `to ${destination} dev ${this.#options.interface}`;
+    return new KernelError({ operation: 'send VRRP packet', target, errno });
+  }
+
+  #sendOn({ fd, ifindex, control, destinations }: OpenSocket, payload: Uint8Array, destination: Address): number {
+    const to = destinations.get(destination) ?? encodeInetSockaddr(destination, 0, ifindex);
+    destinations.set(destination, to);
+    const result = this.#dependencies.rawio.sendmsg(fd, payload, to, control, 0);
     if (result === -ENODEV || result === -ENXIO) this.#reopenIfReplaced();
-    return result < 0 ? new KernelError({ ...context, errno: -result }) : undefined;
+    return Math.max(0, -result);
   }
 
   close(): void {
@@ -135,12 +151,19 @@ class RawVrrpSocket implements VrrpSocket {
         });
       }
     }
+    enlargeBuffers(rawio, fd);
     const poll = rawio.poll(fd, READABLE, () => this.#read());
     if (typeof poll === 'number') {
       rawio.close(fd);
       return new KernelError({ ...context, errno: -poll });
     }
-    this.#open = { fd, ifindex, poll };
+    this.#open = {
+      fd,
+      ifindex,
+      poll,
+      control: encodePacketInfo(this.#options.source, ifindex),
+      destinations: new Map(),
+    };
     return undefined;
   }
 
@@ -156,7 +179,8 @@ class RawVrrpSocket implements VrrpSocket {
    * still open.
    */
   #read(): void {
-    for (let count = 0; this.#open !== undefined && count < MAX_READS_PER_WAKEUP; count++) {
+    for (let count = 0, limit = SPARE_READS; this.#open !== undefined && count < limit; count++) {
+      if (count === SPARE_READS - 1) limit = Math.min(limit + (this.#handlers.countExpected?.() ?? 0), MAX_READS);
       const length = this.#dependencies.rawio.recvmsg(this.#open.fd, this.#receiveBuffer, this.#from, this.#meta, 0);
       if (length === -EAGAIN) return;
       if (length < 0) {

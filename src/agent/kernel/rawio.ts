@@ -58,6 +58,8 @@ export interface Rawio {
   epollWait(epoll: number, into: Int32Array): number;
   /** Releases free pages of the C heap to the kernel. The result is 1 if any pages were released, otherwise 0. */
   trimHeap(): number;
+  /** Sets the scheduling policy and priority of one thread (sched_setscheduler(2)). */
+  setScheduler(thread: number, policy: number, priority: number): number;
 }
 
 /** Indices into the `meta` array of {@link Rawio.recvmsg}. A field that the kernel did not supply is −1. */

@@ -1,7 +1,7 @@
 /** Implements {@link Addresses} with rtnetlink. */
 import { getFamily } from '../../model/address.ts';
 import { MalformedError } from '../wire/byte-cursor.ts';
-import { type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
+import { type Acknowledgement, type NetlinkMessage, NLM_F_CREATE, NLM_F_REPLACE } from '../wire/netlink.ts';
 import {
   type AddressMessage,
   decodeAddress,
@@ -13,11 +13,11 @@ import {
 } from '../wire/rtnetlink-address.ts';
 import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK } from '../wire/rtnetlink-link.ts';
 import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../wire/rtnetlink-route.ts';
-import type { AddressEvents, Addresses, AddressRequest, KernelAddress, Link } from './addresses.ts';
+import type { AddressEvents, Addresses, AddressRequest, AddressTarget, KernelAddress, Link } from './addresses.ts';
 import { KernelError } from './kernel-error.ts';
 import { EADDRNOTAVAIL, ENODEV, NETLINK_ROUTE } from './linux-abi.ts';
 import { ADDRESS_EVENTS, watchNetlink } from './netlink-events.ts';
-import { decodeDump, NetlinkSocket, type RequestContext } from './netlink-socket.ts';
+import { decodeDump, type NetlinkRequest, NetlinkSocket } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
 /**
@@ -26,7 +26,15 @@ import type { Rawio } from './rawio.ts';
  */
 export function openAddresses(rawio: Rawio): Addresses {
   const socket = new NetlinkSocket(rawio, NETLINK_ROUTE);
-  const watches = new Set<() => void>();
+  // All watchers share one subscription, because the kernel copies each event to every subscribed socket.
+  const watchers = new Set<AddressEvents>();
+  const all = combineWatchers(watchers);
+  let unsubscribe: (() => void) | undefined;
+  const stopIfUnused = (): void => {
+    if (watchers.size > 0) return;
+    unsubscribe?.();
+    unsubscribe = undefined;
+  };
   return {
     links: () =>
       decodeDump(
@@ -38,23 +46,23 @@ export function openAddresses(rawio: Rawio): Addresses {
         .filter(({ type }) => type === RTM_NEWLINK)
         .map(({ payload }) => decodeLink(payload)),
     addresses: () => listAddresses(socket),
-    add: (request) => add(rawio, socket, request),
+    addAll: (requests) => sendBatches(rawio, socket, ADD, requests),
     awaitUsable: (added) => awaitUsable(socket, added),
-    remove: (target) => remove(rawio, socket, target),
+    removeAll: (targets) => removeAll(rawio, socket, targets),
     watch: (events) => {
-      const stop = watchNetlink(rawio, ADDRESS_EVENTS, {
-        onMessage: (message) => dispatch(message, events),
-        onLost: () => events.onLost(),
+      unsubscribe ??= watchNetlink(rawio, ADDRESS_EVENTS, {
+        onMessage: (message) => dispatch(message, all),
+        onLost: all.onLost,
       });
-      watches.add(stop);
+      watchers.add(events);
       return () => {
-        watches.delete(stop);
-        stop();
+        watchers.delete(events);
+        stopIfUnused();
       };
     },
     close: () => {
-      for (const stop of watches) stop();
-      watches.clear();
+      watchers.clear();
+      stopIfUnused();
       socket.close();
     },
   };
@@ -108,9 +116,8 @@ function haveLocalRoutes(socket: NetlinkSocket, addresses: readonly KernelAddres
   const request = { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() };
   const dump = socket.dump(request, { operation: 'list local routes', target: '' });
   const routes = decodeDump(dump).flatMap(({ payload }) => decodeLocalRoute(payload) ?? []);
-  return addresses.every((added) =>
-    routes.some(({ address, ifindex }) => address === added.address && ifindex === added.ifindex),
-  );
+  const present = new Set(routes.map(({ address, ifindex }) => `${ifindex} ${address}`));
+  return addresses.every(({ address, ifindex }) => present.has(`${ifindex} ${address}`));
 }
 
 /**
@@ -121,48 +128,67 @@ function toKernelAddress({ createdCs, updatedCs, ...rest }: AddressMessage): Ker
   return { ...rest, createdAtMs: createdCs * 10, refreshedAtMs: updatedCs * 10 };
 }
 
-function add(rawio: Rawio, socket: NetlinkSocket, request: AddressRequest): KernelError | undefined {
-  const payload = (ifindex: number): Uint8Array => encodeAddress({ ...request, ifindex });
-  const flags = NLM_F_CREATE | NLM_F_REPLACE;
-  return tryCommand(rawio, socket, request, 'add address', { type: RTM_NEWADDR, flags, payload });
-}
-
-function remove(
-  rawio: Rawio,
-  socket: NetlinkSocket,
-  target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
-): KernelError | undefined {
-  const payload = (ifindex: number): Uint8Array =>
-    encodeAddress({ ...target, ifindex, scope: 'global', label: null, broadcast: null, validSeconds: null });
-  const error = tryCommand(rawio, socket, target, 'remove address', { type: RTM_DELADDR, flags: 0, payload });
-  return error?.errno === EADDRNOTAVAIL || error?.errno === ENODEV ? undefined : error;
-}
-
 interface AddressCommand {
+  readonly operation: string;
   readonly type: number;
   readonly flags: number;
-  readonly payload: (ifindex: number) => Uint8Array;
 }
 
-function tryCommand(
+const ADD: AddressCommand = { operation: 'add address', type: RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_REPLACE };
+const REMOVE: AddressCommand = { operation: 'remove address', type: RTM_DELADDR, flags: 0 };
+/** A request has at most 100 bytes, and a batch must fit in the socket's default send buffer. */
+const MAX_BATCH_SIZE = 256;
+
+function removeAll(
   rawio: Rawio,
   socket: NetlinkSocket,
-  target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>,
-  operation: string,
+  targets: readonly AddressTarget[],
+): (KernelError | undefined)[] {
+  const requests = targets.map(
+    (target): AddressRequest => ({ ...target, scope: 'global', label: null, broadcast: null, validSeconds: null }),
+  );
+  return sendBatches(rawio, socket, REMOVE, requests).map((error) =>
+    error?.errno === EADDRNOTAVAIL || error?.errno === ENODEV ? undefined : error,
+  );
+}
+
+function sendBatches(
+  rawio: Rawio,
+  socket: NetlinkSocket,
   command: AddressCommand,
-): KernelError | undefined {
-  const context: RequestContext = {
-    operation,
-    target: `${target.address}/${target.prefixLength} dev ${target.interface}`,
+  requests: readonly AddressRequest[],
+): (KernelError | undefined)[] {
+  const { operation, type, flags } = command;
+  const names = new Set(requests.map((request) => request.interface));
+  const indexes = new Map([...names].map((name) => [name, rawio.ifIndex(name)]));
+  const getIndex = (request: AddressRequest): number => indexes.get(request.interface) ?? -ENODEV;
+  const errors = new Map<AddressRequest, KernelError>();
+  const fail = (request: AddressRequest, errno: number, detail: string | undefined): void => {
+    const target = `${request.address}/${request.prefixLength} dev ${request.interface}`;
+    if (errno !== 0) errors.set(request, new KernelError({ operation, target, errno, detail }));
   };
-  const ifindex = rawio.ifIndex(target.interface);
-  if (ifindex < 0) return new KernelError({ ...context, errno: -ifindex, detail: 'no such interface' });
+  for (const request of requests) if (getIndex(request) < 0) fail(request, -getIndex(request), 'no such interface');
+  const valid = requests.filter((request) => !errors.has(request));
+  for (let start = 0; start < valid.length; start += MAX_BATCH_SIZE) {
+    const batch = valid.slice(start, start + MAX_BATCH_SIZE);
+    const messages = batch.map((request) => ({
+      type,
+      flags,
+      payload: encodeAddress({ ...request, ifindex: getIndex(request) }),
+    }));
+    const results = tryBatch(socket, messages, operation);
+    for (const [at, request] of batch.entries()) fail(request, results[at]?.errno ?? 0, results[at]?.text);
+  }
+  return requests.map((request) => errors.get(request));
+}
+
+/** If the socket itself fails, that error is the result of every request. */
+function tryBatch(socket: NetlinkSocket, messages: readonly NetlinkRequest[], operation: string): Acknowledgement[] {
   try {
-    socket.request({ type: command.type, flags: command.flags, payload: command.payload(ifindex) }, context);
-    return undefined;
+    return socket.batch(messages, { operation, target: '' });
   } catch (error) {
-    if (error instanceof KernelError) return error;
-    throw error;
+    if (!(error instanceof KernelError)) throw error;
+    return messages.map(() => ({ errno: error.errno, text: undefined }));
   }
 }
 
@@ -179,4 +205,18 @@ function dispatch({ type, payload }: NetlinkMessage, events: AddressEvents): voi
     if (!(error instanceof MalformedError)) throw error;
     events.onLost();
   }
+}
+
+function combineWatchers(watchers: ReadonlySet<AddressEvents>): AddressEvents {
+  return {
+    onLink: (link, change) => {
+      for (const watcher of watchers) watcher.onLink(link, change);
+    },
+    onAddress: (address, change) => {
+      for (const watcher of watchers) watcher.onAddress(address, change);
+    },
+    onLost: () => {
+      for (const watcher of watchers) watcher.onLost();
+    },
+  };
 }

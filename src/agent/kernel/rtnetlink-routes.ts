@@ -42,10 +42,12 @@ export function openRoutes(rawio: Rawio): Routes {
       return result.errno === EEXIST ? 'present' : result;
     },
     removeOthers: (wanted) => {
-      const kept = wanted.map(toMessage);
+      const kept = Map.groupBy(wanted.map(toMessage), ({ destination }) => destination);
       const found = catchKernelError(() => listOwnRoutes(socket));
       if (found instanceof KernelError) return [found];
-      const obsolete = found.filter((route) => !kept.some((other) => isSameRoute(route, other)));
+      const obsolete = found.filter(
+        (route) => !kept.get(route.destination)?.some((other) => isSameRoute(route, other)),
+      );
       return obsolete.flatMap((route) => removeRoute(socket, route) ?? []);
     },
   };

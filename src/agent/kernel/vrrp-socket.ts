@@ -42,6 +42,11 @@ export interface VrrpHandlers {
    * problem has ended. Opening is retried every second.
    */
   onOpenProblem?(problem: KernelError | undefined): void;
+  /**
+   * Returns how many queued packets must be read before a timer runs. After a stall, an instance whose advertisement is
+   * still in the queue would take over.
+   */
+  countExpected?(): number;
 }
 
 export interface VrrpSocket {

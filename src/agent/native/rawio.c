@@ -11,11 +11,13 @@
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 #define NAPI_VERSION 8
@@ -327,6 +329,12 @@ CALL(rawio_trim_heap)
   return to_number(env, malloc_trim ? malloc_trim(0) : 0);
 END
 
+/* setScheduler(thread, policy, priority). musl's sched_setscheduler always fails, so this makes the system call. */
+CALL(rawio_set_scheduler)
+  struct sched_param wanted = {.sched_priority = INT(2)};
+  return syscall_result(env, syscall(SYS_sched_setscheduler, INT(0), INT(1), &wanted));
+END
+
 NAPI_MODULE_INIT() {
   static const struct {
     const char *name;
@@ -338,7 +346,7 @@ NAPI_MODULE_INIT() {
       {"ifIndex", rawio_if_index},      {"poll", rawio_poll},       {"pollUpdate", rawio_poll_update},
       {"pollStop", rawio_poll_stop},   {"pollRef", rawio_poll_ref},  {"epoll", rawio_epoll},
       {"epollAdd", rawio_epoll_add},   {"epollWait", rawio_epoll_wait}, {"ifMac", rawio_if_mac},
-      {"trimHeap", rawio_trim_heap},
+      {"trimHeap", rawio_trim_heap},   {"setScheduler", rawio_set_scheduler},
   };
   for (size_t index = 0; index < sizeof calls / sizeof *calls; index++) {
     napi_value function;

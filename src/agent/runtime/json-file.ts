@@ -15,6 +15,11 @@ export function readJson(path: string): unknown {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
+  return parseJson(text);
+}
+
+/** @throws SyntaxError */
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -100,17 +100,13 @@ export function encodeAdvertisement(
   const addresses = value.addresses.map(addressToBytes);
   const addressesLength = addresses.reduce((sum, bytes) => sum + bytes.length, 0);
   const bytes = new Uint8Array(FIXED_BYTES + addressesLength + (value.version === 2 ? AUTHENTICATION_BYTES : 0));
-  const view = new DataView(bytes.buffer);
-  view.setUint8(0, (value.version << 4) | TYPE_ADVERTISEMENT);
-  view.setUint8(1, value.vrid);
-  view.setUint8(2, value.priority);
-  view.setUint8(3, addresses.length);
-  if (value.version === 2) {
-    view.setUint8(4, value.authentication?.type ?? 0);
-    view.setUint8(5, value.advertIntervalMs / MS_PER_SECOND);
-  } else {
-    view.setUint16(4, value.advertIntervalMs / MS_PER_CENTISECOND);
-  }
+  // A DataView would move each packet out of V8's heap, which costs more than all the rest.
+  bytes[0] = (value.version << 4) | TYPE_ADVERTISEMENT;
+  bytes[1] = value.vrid;
+  bytes[2] = value.priority;
+  bytes[3] = addresses.length;
+  if (value.version === 2) bytes.set([value.authentication?.type ?? 0, value.advertIntervalMs / MS_PER_SECOND], 4);
+  else putU16(bytes, 4, value.advertIntervalMs / MS_PER_CENTISECOND);
   let offset = FIXED_BYTES;
   for (const address of addresses) {
     bytes.set(address, offset);
@@ -118,7 +114,7 @@ export function encodeAdvertisement(
   }
   if (value.version === 2) bytes.set(encodeLatin1(value.authentication?.data ?? ''), offset);
   const trailer = makeTrailer?.(bytes) ?? NO_TRAILER;
-  view.setUint16(6, messageChecksum(bytes, trailer, selectChecksumForm(value.version, form, endpoints), endpoints));
+  putU16(bytes, 6, messageChecksum(bytes, trailer, selectChecksumForm(value.version, form, endpoints), endpoints));
   return trailer.length === 0 ? bytes : Uint8Array.from([...bytes, ...trailer]);
 }
 
@@ -128,29 +124,28 @@ export function encodeAdvertisement(
  * @param trailer - the bytes that followed the message
  */
 export function parseAdvertisement(bytes: Uint8Array, endpoints: Endpoints, trailer = NO_TRAILER): ParseResult {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length < FIXED_BYTES) return { ok: false, problem: 'truncated' };
-  const version = view.getUint8(0) >> 4;
-  const vrid = view.getUint8(1);
+  const version = getU8(bytes, 0) >> 4;
+  const vrid = getU8(bytes, 1);
   const reject = (problem: ParseProblem): ParseResult => ({ ok: false, problem, vrid, version });
   if (version !== 2 && version !== 3) return reject('version');
-  if ((view.getUint8(0) & 0x0f) !== TYPE_ADVERTISEMENT) return reject('type');
+  if ((getU8(bytes, 0) & 0x0f) !== TYPE_ADVERTISEMENT) return reject('type');
   const family = getFamily(endpoints.source);
   if (version === 2 && family === 6) return reject('version');
-  const count = view.getUint8(3);
+  const count = getU8(bytes, 3);
   if (count === 0 && version === 3) return reject('no-addresses');
   if (bytes.length !== messageLength(version, family, count)) return reject('length');
   const checksum = findChecksumForm(bytes, trailer, version, endpoints);
   if (checksum === undefined) return reject('checksum');
   const advertIntervalMs =
-    version === 2 ? view.getUint8(5) * MS_PER_SECOND : (view.getUint16(4) & 0x0fff) * MS_PER_CENTISECOND;
+    version === 2 ? getU8(bytes, 5) * MS_PER_SECOND : (getU16(bytes, 4) & 0x0fff) * MS_PER_CENTISECOND;
   if (advertIntervalMs === 0) return reject('interval');
   const addresses = readAddresses(bytes, family, count);
   const authentication =
     version === 2
-      ? { type: view.getUint8(4), data: decodeLatin1(bytes.subarray(bytes.length - AUTHENTICATION_BYTES)) }
+      ? { type: getU8(bytes, 4), data: decodeLatin1(bytes.subarray(bytes.length - AUTHENTICATION_BYTES)) }
       : null;
-  const priority = view.getUint8(2);
+  const priority = getU8(bytes, 2);
   return {
     ok: true,
     advertisement: { version, vrid, priority, addresses, advertIntervalMs, authentication },
@@ -164,10 +159,10 @@ function messageLength(version: 2 | 3, family: Family, count: number): number {
 
 function readAddresses(bytes: Uint8Array, family: Family, count: number): Address[] {
   const length = family === 4 ? 4 : 16;
-  return Array.from({ length: count }, (_, index) => {
-    const start = FIXED_BYTES + index * length;
-    return addressFromBytes(bytes.subarray(start, start + length));
-  });
+  const addresses: Address[] = [];
+  for (let start = FIXED_BYTES; addresses.length < count; start += length)
+    addresses.push(addressFromBytes(bytes.slice(start, start + length)));
+  return addresses;
 }
 
 /**
@@ -180,7 +175,7 @@ function findChecksumForm(
   version: 2 | 3,
   endpoints: Endpoints,
 ): ChecksumForm | undefined {
-  const stored = ((bytes[6] ?? 0) << 8) | (bytes[7] ?? 0);
+  const stored = getU16(bytes, 6);
   const forms: readonly ChecksumForm[] =
     version === 2 ? ['plain'] : getFamily(endpoints.source) === 6 ? ['pseudo-header'] : ['pseudo-header', 'plain'];
   return forms.find((form) => isSameChecksum(messageChecksum(bytes, trailer, form, endpoints), stored));
@@ -221,11 +216,25 @@ function messageChecksum(bytes: Uint8Array, trailer: Uint8Array, form: ChecksumF
  */
 function pseudoHeader({ source, destination }: Endpoints, length: number): Uint8Array {
   const [from, to] = [addressToBytes(source), addressToBytes(destination)];
-  const tail =
-    from.length === 4
-      ? [0, VRRP_PROTOCOL, length >> 8, length & 0xff]
-      : [0, 0, length >> 8, length & 0xff, 0, 0, 0, VRRP_PROTOCOL];
-  return Uint8Array.from([...from, ...to, ...tail]);
+  const header = new Uint8Array(from.length === 4 ? 12 : 40);
+  header.set(from);
+  header.set(to, from.length);
+  header[from.length === 4 ? 9 : 39] = VRRP_PROTOCOL;
+  putU16(header, from.length === 4 ? 10 : 34, length);
+  return header;
+}
+
+function getU8(bytes: Uint8Array, at: number): number {
+  return bytes[at] ?? 0;
+}
+
+function getU16(bytes: Uint8Array, at: number): number {
+  return (getU8(bytes, at) << 8) | getU8(bytes, at + 1);
+}
+
+function putU16(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >> 8;
+  bytes[at + 1] = value & 0xff;
 }
 
 function checkRanges(value: Advertisement): void {

@@ -15,10 +15,11 @@ interface NamedVips {
 
 /** Pairs each name that has disappeared with a name that has appeared and shares a VIP with it. */
 export function findRenames(before: readonly NamedVips[], after: readonly NamedVips[]): Renames {
-  const appeared = new Set(after.filter(({ name }) => !before.some((old) => old.name === name)));
+  const [oldNames, newNames] = [new Set(before.map(({ name }) => name)), new Set(after.map(({ name }) => name))];
+  const appeared = new Set(after.filter(({ name }) => !oldNames.has(name)));
   const renames = new Map<string, string>();
   for (const old of before) {
-    if (after.some(({ name }) => name === old.name)) continue;
+    if (newNames.has(old.name)) continue;
     const successor = [...appeared].find(({ vips }) => vips.some((vip) => old.vips.includes(vip)));
     if (successor === undefined) continue;
     appeared.delete(successor);
@@ -27,8 +28,10 @@ export function findRenames(before: readonly NamedVips[], after: readonly NamedV
   return renames;
 }
 
-export function findRenamedInstances(before: Config | undefined, after: Config | undefined): Renames {
-  const listInstances = (config: Config | undefined): NamedVips[] =>
+type WithInstances = Pick<Config, 'instances'> | undefined;
+
+export function findRenamedInstances(before: WithInstances, after: WithInstances): Renames {
+  const listInstances = (config: WithInstances): NamedVips[] =>
     (config?.instances ?? []).map((instance) => ({ name: instance.name, vips: listInstanceIds(instance) }));
   return findRenames(listInstances(before), listInstances(after));
 }

@@ -15,8 +15,8 @@ export function findOtherGroupMembers(
   { instances, syncGroups }: SyncGroupsConfig,
   { name }: InstanceConfig,
 ): InstanceConfig[] {
-  const members = syncGroups.find((group) => group.members.includes(name))?.members ?? [];
-  return instances.filter((instance) => instance.name !== name && members.includes(instance.name));
+  const members = new Set(syncGroups.find((group) => group.members.includes(name))?.members);
+  return members.delete(name) ? instances.filter((instance) => members.has(instance.name)) : [];
 }
 
 /** Returns the instance with the trackers and preemption settings that it inherits from its sync group. */

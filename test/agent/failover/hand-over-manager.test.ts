@@ -93,6 +93,12 @@ describe('the new MASTER', () => {
     expect(agent.firewall.rules).toEqual(MARKS);
   });
 
+  it('ends the relays of several instances with one request', async () => {
+    await prepareRelay();
+    const answer = await agent.request('POST', '/v1/relay/end', { instance: 'other', others: ['public'] });
+    expect([answer.json.ended, await keys()]).toEqual([1, ['tcp 10.77.1.100:80']]);
+  });
+
   it('ends the relay on request', async () => {
     await prepareRelay();
     const answer = await agent.request('POST', '/v1/relay/end', { instance: 'public' });

@@ -48,14 +48,14 @@ result['noMac'] = frames.getMac('lo') === undefined && frames.getMac('nope') ===
 
 // Lifetimes
 const addedAtMs = systemClock.now();
-result['added'] = addresses.add(vip)?.message ?? null;
+result['added'] = addresses.addAll([vip])[0]?.message ?? null;
 const first = find(vip.address);
 result['first'] = first;
 result['shownByIp'] = execFileSync('ip', ['-o', 'address', 'show', 'dev', 'v0'], { encoding: 'utf8' });
 result['stampAgeMs'] = addedAtMs - (first?.refreshedAtMs ?? 0);
 while (systemClock.now() < addedAtMs + 3500) {
   await new Promise((resolve) => systemClock.setTimer(systemClock.now() + 500, () => resolve(undefined)));
-  addresses.add(vip);
+  addresses.addAll([vip]);
 }
 const refreshed = find(vip.address);
 result['kept'] = refreshed !== undefined;
@@ -74,7 +74,7 @@ const v6 = {
   broadcast: null,
   validSeconds: null,
 };
-const addError = addresses.add(v6)?.message ?? null;
+const addError = addresses.addAll([v6])[0]?.message ?? null;
 addresses.awaitUsable([v6]);
 const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
   { type: RTM_GETROUTE, flags: 0, payload: encodeLocalRouteDump() },
@@ -83,8 +83,8 @@ const routes = new NetlinkSocket(rawio, NETLINK_ROUTE).dump(
 result['localRoutes'] = decodeDump(routes).map(({ payload }) => decodeLocalRoute(payload));
 result['v6'] = [addError, find(v6.address)];
 await waitUntil('the new address is reported', () => events.includes('address new 2001:db8::100/128'));
-result['removed'] = [addresses.remove(v6)?.message ?? null, find(v6.address) === undefined];
-result['removedAgain'] = addresses.remove(v6)?.message ?? null;
+result['removed'] = [addresses.removeAll([v6])[0]?.message ?? null, find(v6.address) === undefined];
+result['removedAgain'] = addresses.removeAll([v6])[0]?.message ?? null;
 
 // An address on a link that is down stays tentative. The wait for it must time out.
 ip('link add w0 type veth peer name w1');
@@ -93,8 +93,8 @@ addresses.awaitUsable([{ address: '2001:db8::101' as Address }]);
 result['stillTentative'] = find('2001:db8::101');
 
 // Errors
-result['noInterface'] = addresses.add({ ...vip, interface: 'nope' })?.message;
-result['badPrefix'] = addresses.add({ ...vip, prefixLength: 33 })?.message;
+result['noInterface'] = addresses.addAll([{ ...vip, interface: 'nope' }])[0]?.message;
+result['badPrefix'] = addresses.addAll([{ ...vip, prefixLength: 33 }])[0]?.message;
 ip('link del v0');
 await waitUntil('the deletion of v0 is reported', () => events.includes('link deleted v0 down'));
 result['events'] = events;

@@ -48,12 +48,18 @@ export class AnnouncementQueue {
       this.#queues.get(interfaceName)?.pending.delete(address);
   }
 
-  /** Removes and returns the addresses that are due now. */
+  /** Removes and returns the addresses that are due now. The interfaces take turns, also from one batch to the next. */
   takeDue(nowMs: number): VirtualAddress[] {
     const taken: VirtualAddress[] = [];
-    for (const queue of this.#queues.values())
-      for (let next = peek(queue); isDue(queue, next, nowMs) && taken.length < MAX_BATCH_SIZE; next = peek(queue))
-        taken.push(dequeue(queue, next, nowMs));
+    // A map's iterator also visits the entries that are moved to its end.
+    for (const [name, queue] of this.#queues) {
+      if (taken.length === MAX_BATCH_SIZE) break;
+      const next = peek(queue);
+      if (!isDue(queue, next, nowMs)) continue;
+      taken.push(dequeue(queue, next, nowMs));
+      this.#queues.delete(name);
+      this.#queues.set(name, queue);
+    }
     return taken;
   }
 

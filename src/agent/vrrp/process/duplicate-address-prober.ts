@@ -3,30 +3,29 @@
  * for replies only while such a check is running.
  */
 
-import { type Address, type Family, getFamily } from '../../../model/address.ts';
-import type { Addresses } from '../../kernel/addresses.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
 import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.ts';
 import type { FrameSender } from '../../kernel/frame-sender.ts';
 import { KernelError } from '../../kernel/kernel-error.ts';
 import { encodeArpProbe } from '../../wire/arp.ts';
 import { encodeDadSolicitation } from '../../wire/ndp.ts';
+import type { ProbedLink } from '../protocol/address-conflicts.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 
 export interface AddressProberOptions {
   readonly frames: FrameSender;
   readonly listener: ClaimListener;
-  readonly addresses: Pick<Addresses, 'links'>;
+  /**
+   * A reply can come from this host in two ways: a second interface on the same network answers for this host's
+   * addresses, or a network loop returns this host's own frames.
+   */
+  readonly isOwnMac: (mac: string | null) => boolean;
   readonly log: Log;
   /**
    * Called when another host replies that it has an address. It is not called for replies from this host's own
    * interfaces.
    */
   readonly onClaim: (claim: AddressClaim) => void;
-}
-
-interface ProbedLink {
-  readonly interface: string;
-  readonly family: Family;
 }
 
 export class AddressProber {
@@ -59,11 +58,10 @@ export class AddressProber {
     }
   }
 
-  /** Stops listening on every link that is not in `links`. */
-  retainListeners(links: readonly ProbedLink[]): void {
-    const requiredLinkKeys = new Set(links.map(toLinkKey));
+  /** Stops listening on every link on which no instance waits for replies. */
+  retainListeners(linksByInstance: ReadonlyMap<string, readonly ProbedLink[]>): void {
     for (const [key, stop] of this.#listening) {
-      if (requiredLinkKeys.has(key)) continue;
+      if (linksByInstance.values().some((links) => links.some((link) => toLinkKey(link) === key))) continue;
       stop();
       this.#listening.delete(key);
     }
@@ -71,22 +69,14 @@ export class AddressProber {
 
   #listen(link: ProbedLink): void {
     if (this.#listening.has(toLinkKey(link))) return;
-    const { listener, onClaim } = this.#options;
+    const { listener, isOwnMac, onClaim } = this.#options;
     const handleClaim = (claim: AddressClaim): void => {
-      if (!this.#isOwn(claim)) onClaim(claim);
+      if (!isOwnMac(claim.mac)) onClaim(claim);
     };
     const stop = listener.listen(link.interface, link.family, handleClaim);
     const problem = stop instanceof KernelError ? stop : undefined;
     this.#logChange(`listening for probe replies on ${link.interface}`, 'warning', problem?.message);
     if (!(stop instanceof KernelError)) this.#listening.set(toLinkKey(link), stop);
-  }
-
-  /**
-   * Returns whether a reply came from this host. That can happen in two ways: a second interface on the same network
-   * answers for this host's addresses, or a network loop returns this host's own frames.
-   */
-  #isOwn({ mac }: AddressClaim): boolean {
-    return this.#options.addresses.links().some((link) => link.mac === mac);
   }
 }
 

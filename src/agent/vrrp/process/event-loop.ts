@@ -1,9 +1,8 @@
 /**
- * The event loop of the VRRP process. It turns all input into events for the VRRP state machine (router.ts), and
- * processes one event at a time. The actions (effects) that the state machine returns are executed in order. A single
- * timer is set to the next deadline.
+ * The event loop of the VRRP process. It turns all input into events for the VRRP state machine
+ * (router-scheduler.ts), and executes the actions (effects) that it returns. The actions for events that arrive
+ * together are executed in batches. A single timer is set to the next deadline.
  */
-import type { Config } from '../../../model/config/config.ts';
 import { findRenamedInstances } from '../../../model/config/renamed-instances.ts';
 import type { Addresses } from '../../kernel/addresses.ts';
 import type { AddressClaim, ClaimListener } from '../../kernel/arp-ndp-listener.ts';
@@ -12,25 +11,26 @@ import type { FrameSender } from '../../kernel/frame-sender.ts';
 import type { Macvlans } from '../../kernel/macvlans.ts';
 import type { Routes } from '../../kernel/rtnetlink-routes.ts';
 import type { VrrpNetwork, VrrpPacket } from '../../kernel/vrrp-socket.ts';
-import { listProbedLinks } from '../protocol/duplicate-address-detection.ts';
+import { batchEffects } from '../protocol/batch-effects.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import type { Effect } from '../protocol/instance-state.ts';
 import type { KeyRotations } from '../protocol/key-rotation.ts';
 import { listAllVips, resolveSetups } from '../protocol/resolve-setups.ts';
-import { hasStopped, newRouter, nextDeadlineMs, stepRouter } from '../protocol/router.ts';
+import { mergeSteps, RouterScheduler, type ScheduledStep } from '../protocol/router-scheduler.ts';
 import type { Router, RouterEvent } from '../protocol/router-state.ts';
-import { listStaleMasterLinks } from '../protocol/stale-master.ts';
-import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
+import type { FullReport, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { findInheritedAddresses } from '../protocol/vips-found-at-startup.ts';
+import type { VrrpConfig } from '../protocol/vrrp-config.ts';
 import { AhAuthenticator } from './ah-authenticator.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 import { AddressProber } from './duplicate-address-prober.ts';
+import { EventQueue } from './event-queue.ts';
 import { EffectExecutor, isNotification, type SupervisorNotification } from './execute-state-machine-actions.ts';
 import { Announcer } from './garp-announcer.ts';
 import { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { ClockOffsetStore } from './hmac-clock-offset-store.ts';
 import { createPresenceCheck, hasLostLinkLocal, listOwnAddresses, listPresentVips } from './host-addresses.ts';
-import { buildInstanceReports } from './instance-report.ts';
+import { reportInstance } from './instance-report.ts';
 import { InterfaceWatcher } from './interface-watcher.ts';
 import type { Log } from './journal-log.ts';
 import { MasterRecordStore } from './master-record-store.ts';
@@ -74,12 +74,14 @@ export interface LoopDependencies {
 }
 
 /**
- * An observer of the VRRP state machine. It is called for each event, after the resulting actions (effects) have been
- * executed.
+ * An observer of the VRRP state machine. It is called for each event, with the resulting actions (effects).
  */
 export interface StepObserver {
-  step(event: RouterEvent, effects: readonly Effect[], nowMs: number, after: Router): void;
+  step(event: RouterEvent, effects: readonly Effect[], nowMs: number, getRouter: () => Router): void;
 }
+
+/** Reported times follow the wall clock only when it has moved this far, so that rounding does not look like a change. */
+const MIN_CLOCK_STEP_MS = 10;
 
 export class VrrpLoop {
   readonly #dependencies: LoopDependencies;
@@ -97,16 +99,18 @@ export class VrrpLoop {
   readonly #routes: VirtualRoutes;
   readonly #masterRecords: MasterRecordStore;
   readonly #deadline: DeadlineTimer;
-  #router: Router;
-  #config: { readonly config: Config; readonly self: string } | undefined;
+  readonly #router: RouterScheduler;
+  readonly #queue = new EventQueue({
+    afterInput: (fn) => this.#dependencies.afterInput(fn),
+    onEvents: (events) => this.#processEvents(events),
+    onEmpty: () => this.#afterEvents(),
+  });
+  #config: { readonly config: VrrpConfig; readonly self: string } | undefined;
   #vips: ReadonlySet<string> = new Set();
   #ownAddresses: ReadonlySet<string> = new Set();
-  #queue: RouterEvent[] = [];
   #observer: StepObserver | undefined;
-  #isDispatching = false;
-  /** Whether the instances of the first configuration have started. */
-  #hasInstances = false;
-  #stopped = false;
+  #shortestIntervalMs = Number.POSITIVE_INFINITY;
+  #wallOffsetMs = Number.POSITIVE_INFINITY;
   /** The callback to run when all instances have stopped. It is undefined until `stop` is called. */
   #onStopped: (() => void) | undefined;
 
@@ -114,16 +118,15 @@ export class VrrpLoop {
   constructor(dependencies: LoopDependencies, notifySupervisor: (notification: SupervisorNotification) => boolean) {
     const { clock, addresses, macvlans, network, frames, claims, log } = dependencies;
     this.#dependencies = dependencies;
-    this.#authenticator = new HmacAuthenticator(clock, log, dependencies.clocks);
+    this.#router = new RouterScheduler(clock.now());
+    this.#authenticator = new HmacAuthenticator(dependencies, log, dependencies.clocks);
     this.#masterRecords = dependencies.masterRecords ?? new MasterRecordStore();
     const ah = new AhAuthenticator(clock, this.#masterRecords);
     this.#receiver = new PacketReceiver(clock, this.#authenticator, ah, log);
     this.#deadline = new DeadlineTimer({
-      clock,
-      log,
-      afterInput: dependencies.afterInput,
-      onDue: () => this.#dispatch({ type: 'time' }),
-      intervalMs: () => Math.min(...this.#setups().map(({ advertIntervalMs }) => advertIntervalMs)),
+      ...dependencies,
+      onDue: () => this.#queue.dispatch({ type: 'time' }),
+      intervalMs: () => this.#shortestIntervalMs,
     });
     const onPacket: OnPacket = (packet, setups) => this.#onPacket(packet, setups);
     const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, ah, log, () => this.#reportSockets());
@@ -131,13 +134,14 @@ export class VrrpLoop {
     this.#multicastMonitor = new MulticastMonitor(network, onPacket, log);
     // Run the VRRP timers before sending queued gratuitous ARPs. If the process was paused so long that a peer has
     // taken over, the instance then steps down and does not announce the VIPs.
-    const beforeBatch = (): void => this.#dispatch({ type: 'time' });
+    const beforeBatch = (): void => this.#queue.dispatch({ type: 'time' });
     this.#announcer = new Announcer({ frames, clock, log, beforeBatch });
     this.#virtual = new VirtualAddresses(addresses, this.#announcer, log);
-    const onClaim = (claim: AddressClaim): void => this.#dispatch({ type: 'claim', ...claim });
-    this.#prober = new AddressProber({ frames, listener: claims, addresses, log, onClaim });
+    const onClaim = (claim: AddressClaim): void => this.#queue.dispatchAfterInput({ type: 'claim', ...claim });
+    const isOwnMac = (mac: string | null): boolean => this.#watcher.isOwnMac(mac);
+    this.#prober = new AddressProber({ frames, listener: claims, isOwnMac, log, onClaim });
     const lameDuck = new LameDuckAddresses(addresses, this.#virtual, log);
-    const dispatch = (event: RouterEvent): void => this.#dispatch(event);
+    const dispatch = (event: RouterEvent): void => this.#queue.dispatch(event);
     this.#executor = new EffectExecutor({
       clock,
       log,
@@ -148,14 +152,11 @@ export class VrrpLoop {
       notifySupervisor,
       dispatch,
     });
-    this.#interfaces = new VirtualInterfaces(macvlans, log);
-    this.#routes = new VirtualRoutes(dependencies.routes, clock, log);
+    this.#interfaces = new VirtualInterfaces(macvlans, dependencies, log);
+    this.#routes = new VirtualRoutes(dependencies.routes, this.#router.table.instances, dependencies, log);
     this.#staticAddresses = new StaticAddresses(this.#virtual, clock);
-    this.#router = newRouter(clock.now());
     this.#watcher = new InterfaceWatcher({
-      addresses,
-      log,
-      afterInput: dependencies.afterInput,
+      ...dependencies,
       isVip: (address) => this.#vips.has(address),
       onChange: (host) => this.#onNetworkChange(host),
     });
@@ -165,8 +166,9 @@ export class VrrpLoop {
    * Applies a new configuration to the VRRP instances.
    * @throws if the configuration is invalid; the previous configuration then stays active
    */
-  configure(config: Config, self: string): void {
+  configure(config: VrrpConfig, self: string): void {
     if (this.#onStopped !== undefined) return; // Ignore configurations during shutdown.
+    this.#queue.flush(); // The queued events use the old names.
     const found = this.#watcher.read();
     const { instances, held } = resolveSetups(config, self, listUsableAddresses(excludeVirtualMacLinks(found)));
     // Keep the virtual MAC interfaces of the old instances for now, because they still have VIPs.
@@ -177,14 +179,15 @@ export class VrrpLoop {
     const renames = findRenamedInstances(this.#config?.config, config);
     for (const part of [this.#authenticator, this.#receiver, this.#sockets]) part.rename(renames);
     this.#config = { config, self };
+    this.#shortestIntervalMs = Math.min(...instances.map(({ advertIntervalMs }) => advertIntervalMs));
     this.#vips = listAllVips(config);
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
     this.#authenticator.configure(config, self);
-    this.#dispatch({ type: 'interfaces', interfaces: this.#getInterfaceStates(host) });
+    this.#queue.dispatch({ type: 'interfaces', interfaces: this.#getInterfaceStates(host) });
     // The old instances still need a socket to send priority 0.
     this.#sockets.update([...this.#setups(), ...instances]);
     this.#reportSockets();
-    this.#dispatch({
+    this.#queue.dispatch({
       type: 'config',
       setups: instances,
       // Only at start-up, look for VIPs that the previous VRRP process left in the kernel. At later configuration
@@ -211,20 +214,23 @@ export class VrrpLoop {
   }
 
   /** Passes a message from the supervisor to the VRRP state machine. */
-  handleMessage(message: Exclude<ToVrrp, { type: 'config' | 'record' | 'protections' }>): void {
-    this.#dispatch(message);
+  handleMessage(message: Exclude<ToVrrp, { type: 'config' | 'record' | 'protections' | 'send-changes' }>): void {
+    if ('instance' in message) this.#queue.dispatchAfterInput(message);
+    else this.#queue.dispatch(message);
   }
 
-  report(): Extract<FromVrrp, { type: 'report' }> {
+  /** @param names - the instances to include; all by default */
+  report(names?: Iterable<string>): FullReport {
     const { clock, release, lacksRealtime } = this.#dependencies;
-    const instances = buildInstanceReports(
-      this.#router,
-      this.#receiver,
-      this.#authenticator,
-      this.#sockets,
-      this.#routes,
-      clock,
-    );
+    this.#routes.flush(); // A notify command may need the routes, and a report follows each notification.
+    const nowMs = clock.now();
+    const offsetMs = clock.wall() - nowMs;
+    if (Math.abs(offsetMs - this.#wallOffsetMs) >= MIN_CLOCK_STEP_MS) this.#wallOffsetMs = offsetMs;
+    const router = this.#router.table;
+    const parts = { receiver: this.#receiver, authenticator: this.#authenticator, sockets: this.#sockets };
+    const sources = { ...parts, router, routes: this.#routes, nowMs, offsetMs: this.#wallOffsetMs };
+    const chosen = [...(names ?? router.instances.keys())].flatMap((name) => router.instances.get(name) ?? []);
+    const instances = chosen.map((instance) => reportInstance(instance, sources));
     const { latenessMs } = this.#deadline;
     return { type: 'report', release, latenessMs, instances, ...(lacksRealtime ? { lacksRealtime } : {}) };
   }
@@ -235,14 +241,14 @@ export class VrrpLoop {
    * @throws any error from `begin`
    */
   attachObserver<Kind extends StepObserver>(begin: (router: Router, nowMs: number) => Kind): Kind {
-    const observer = begin(this.#router, this.#dependencies.clock.now());
+    const observer = begin(this.#router.table.toRouter(), this.#dependencies.clock.now());
     this.#observer = observer;
     return observer;
   }
 
   detachObserver<Value>(end: (router: Router, nowMs: number) => Value): Value {
     this.#observer = undefined;
-    return end(this.#router, this.#dependencies.clock.now());
+    return end(this.#router.table.toRouter(), this.#dependencies.clock.now());
   }
 
   /**
@@ -258,79 +264,66 @@ export class VrrpLoop {
       resolve();
     };
     this.#staticAddresses.stop(release);
-    this.#dispatch({ type: 'stop', release });
+    this.#queue.dispatch({ type: 'stop', release });
     return promise;
   }
 
   #end(): void {
-    this.#stopped = true;
+    this.#queue.stop();
     this.#watcher.stop();
     this.#deadline.stop();
     this.#announcer.stop();
     this.#routes.stop();
-    this.#prober.retainListeners([]);
+    this.#prober.retainListeners(new Map());
     this.#sockets.close();
     this.#multicastMonitor.close();
     this.#authenticator.stop();
+    this.#masterRecords.flush();
     this.#onStopped?.();
   }
 
   #setups(): InstanceSetup[] {
-    return Object.values(this.#router.instances).map(({ setup }) => setup);
+    return [...this.#router.table.instances.values()].map(({ setup }) => setup);
   }
 
   #reportSockets(): void {
     const { problems } = this.#sockets;
-    if (JSON.stringify(problems) !== JSON.stringify(this.#router.around.socketProblems ?? {}))
-      this.#dispatch({ type: 'sockets', problems });
+    if (JSON.stringify(problems) !== JSON.stringify(this.#router.table.around.socketProblems ?? {}))
+      this.#queue.dispatch({ type: 'sockets', problems });
   }
 
   #onPacket(packet: VrrpPacket, setups: readonly InstanceSetup[]): void {
     const event = this.#receiver.receive(packet, setups);
-    if (event !== undefined) this.#dispatch(event);
+    if (event !== undefined) this.#queue.dispatchAfterInput(event);
   }
 
-  /**
-   * Passes an event to the VRRP state machine and executes the resulting actions. Events are processed one at a time.
-   * If an action raises a new event, that event waits until all actions for the current event are done.
-   */
-  #dispatch(event: RouterEvent): void {
-    if (this.#stopped) return;
-    this.#queue.push(event);
-    if (this.#isDispatching) return;
-    this.#isDispatching = true;
+  #afterEvents(): void {
+    this.#deadline.arm(this.#router.nextDeadlineMs);
+    if (this.#onStopped !== undefined && this.#router.hasStopped) this.#end();
+  }
+
+  #processEvents(events: readonly RouterEvent[]): void {
     this.#deadline.recordLagIfOverdue();
-    try {
-      for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) this.#processEvent(next);
-    } finally {
-      this.#isDispatching = false;
-      this.#queue = [];
-      this.#armTimer();
-      if (this.#onStopped !== undefined && hasStopped(this.#router)) this.#end();
-    }
-  }
-
-  #processEvent(event: RouterEvent): void {
-    const before = this.#router;
-    const nowMs = this.#dependencies.clock.now();
-    const { router, effects } = stepRouter(before, event, nowMs);
-    this.#router = router;
-    this.#interfaces.bringUpActive(router);
+    const steps = events.map((event) => this.#step(event));
+    const { effects: requested, ...changes } = mergeSteps(steps);
+    const isConfig = events.some(({ type }) => type === 'config');
+    const effects = isConfig ? requested : batchEffects(requested);
+    this.#interfaces.bringUpActive(changes);
     // A route may need a VIP, and a notify command may need the routes.
-    for (const effect of effects) if (!isNotification(effect)) this.#executor.execute(effect, before, router);
-    this.#hasInstances ||= event.type === 'config';
-    const hasNewVips = effects.some(({ type }) => type === 'add-addresses');
-    if (this.#hasInstances) this.#routes.update(router, hasNewVips);
-    for (const effect of effects) if (isNotification(effect)) this.#executor.execute(effect, before, router);
-    this.#interfaces.bringDownInactive(router);
-    this.#masterRecords.saveRoles(before, router);
-    if (before.probing !== router.probing || before.addedVips !== router.addedVips)
-      this.#prober.retainListeners([...listProbedLinks(router), ...listStaleMasterLinks(router)]);
-    this.#observer?.step(event, effects, nowMs, router);
+    for (const effect of effects) if (!isNotification(effect)) this.#executor.execute(effect, changes);
+    if (isConfig) this.#routes.configure();
+    else this.#routes.update(changes, effects);
+    for (const effect of requested) if (isNotification(effect)) this.#executor.execute(effect, changes);
+    this.#interfaces.bringDownInactive(changes);
+    this.#masterRecords.saveRoles(changes);
+    this.#prober.retainListeners(this.#router.probedLinks);
   }
 
-  #armTimer(): void {
-    this.#deadline.arm(this.#stopped ? null : nextDeadlineMs(this.#router, this.#dependencies.clock.now()));
+  #step(event: RouterEvent): ScheduledStep {
+    const nowMs = this.#dependencies.clock.now();
+    const step = this.#router.step(event, nowMs);
+    this.#observer?.step(step.event, step.effects, nowMs, () => this.#router.table.toRouter());
+    return step;
   }
 
   #onNetworkChange(found: NetworkSnapshot): void {
@@ -344,7 +337,7 @@ export class VrrpLoop {
     const interfaces = this.#getInterfaceStates(host);
     const needsReconfigure = hasNewAddress || hasLostLinkLocal(interfaces, this.#setups());
     if (needsReconfigure && this.#config !== undefined) this.configure(this.#config.config, this.#config.self);
-    else this.#dispatch({ type: 'interfaces', interfaces });
+    else this.#queue.dispatch({ type: 'interfaces', interfaces });
     this.#restoreDeletedAddresses(host);
   }
 
@@ -363,7 +356,7 @@ export class VrrpLoop {
   /** Adds back VIPs that another program deleted. */
   #restoreDeletedAddresses(host: NetworkSnapshot): void {
     const isPresent = createPresenceCheck(host);
-    const masters = Object.values(this.#router.instances).filter(({ state }) => state === 'MASTER');
+    const masters = [...this.#router.table.instances.values()].filter(({ state }) => state === 'MASTER');
     const missing = masters.flatMap(({ setup }) => setup.addresses.filter((address) => !isPresent(address)));
     for (const [interfaceName, addresses] of Map.groupBy(missing, (address) => address.interface)) {
       const names = addresses.map(({ address }) => address);
@@ -371,7 +364,7 @@ export class VrrpLoop {
         interface: interfaceName,
         addresses: names.join(),
       });
-      this.#dispatch({ type: 'addresses-removed', interface: interfaceName, addresses: names });
+      this.#queue.dispatch({ type: 'addresses-removed', interface: interfaceName, addresses: names });
     }
     this.#staticAddresses.restoreMissing(isPresent);
   }

@@ -16,7 +16,7 @@ import type { Log } from './journal-log.ts';
 
 /** The maximum file size, which is enough for about 50,000 advertisements. */
 const MAX_RECORDING_BYTES = 16 * 1024 * 1024;
-/** Maximum amount of data waiting to be written. */
+/** Maximum amount of data waiting to be written, apart from the initial state. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 /** How many recording files are kept, including the current one. */
 const MAX_RECORDINGS = 8;
@@ -43,6 +43,7 @@ export class Recorder {
   readonly #stream: WriteStream;
   readonly #closed: Promise<void>;
   readonly #serialize: ReturnType<typeof createRecordingSerializer>;
+  readonly #startBytes: number;
   #bytes = 0;
   #isEnded = false;
 
@@ -70,6 +71,7 @@ export class Recorder {
       this.#log('warning', 'recording ended', { path: this.path, reason: message });
     });
     this.#writeLine({ type: 'start', format: 1, atMs: nowMs, router });
+    this.#startBytes = this.#bytes;
   }
 
   get bytes(): number {
@@ -82,13 +84,13 @@ export class Recorder {
 
   /**
    * Writes one event and the actions that it caused to the file.
-   * @param router - the state of all instances after the event
+   * @param getRouter - returns the state of all instances after the event
    */
-  step(event: RouterEvent, effects: readonly Effect[], atMs: number, router: Router): void {
+  step(event: RouterEvent, effects: readonly Effect[], atMs: number, getRouter: () => Router): void {
     if (this.#isEnded) return;
     this.#writeLine({ type: 'step', atMs, event, effects });
-    if (this.#bytes > this.#maxBytes) this.#end('full', atMs, router);
-    else if (this.#stream.writableLength > MAX_BACKLOG_BYTES) this.#end('behind', atMs, router);
+    if (this.#bytes > this.#maxBytes) this.#end('full', atMs, getRouter());
+    else if (this.#stream.writableLength > MAX_BACKLOG_BYTES + this.#startBytes) this.#end('behind', atMs, getRouter());
   }
 
   /** Ends the recording. The promise resolves when all data is written, or after {@link FLUSH_TIMEOUT_MS}. */

@@ -4,7 +4,8 @@
  */
 import type { Clock } from '../../kernel/clock.ts';
 import type { Effect } from '../protocol/instance-state.ts';
-import type { Router, RouterEvent } from '../protocol/router-state.ts';
+import type { InstanceChanges } from '../protocol/router-scheduler.ts';
+import type { RouterEvent } from '../protocol/router-state.ts';
 import type { FromVrrp } from '../protocol/supervisor-messages.ts';
 import type { AddressProber } from './duplicate-address-prober.ts';
 import type { Log } from './journal-log.ts';
@@ -46,16 +47,12 @@ export class EffectExecutor {
     this.#options = options;
   }
 
-  /**
-   * Executes one action that the VRRP state machine requested while it processed an event.
-   * @param before - the state of all instances before that event
-   * @param after - the state of all instances after that event
-   */
-  execute(effect: Effect, before: Router, after: Router): void {
+  /** Executes one action that the VRRP state machine requested while it made these changes. */
+  execute(effect: Effect, { before, after }: InstanceChanges): void {
     const { virtual, prober, lameDuck, log } = this.#options;
     switch (effect.type) {
       case 'send':
-        this.#send(effect, before, after);
+        this.#send(effect, { before, after });
         break;
       case 'add-addresses':
       case 'refresh-addresses':
@@ -77,7 +74,7 @@ export class EffectExecutor {
         this.#handOver(effect);
         break;
       case 'lower-priority':
-        this.#options.notifySupervisor({ ...effect, priority: after.instances[effect.instance]?.priority ?? 0 });
+        this.#options.notifySupervisor({ ...effect, priority: after.get(effect.instance)?.priority ?? 0 });
         break;
       case 'announce':
         virtual.announce(effect.addresses, effect.rounds, effect.intervalMs);
@@ -97,15 +94,15 @@ export class EffectExecutor {
    * Sends an advertisement, using the instance settings from which the advertisement was built. These may be the old
    * settings, because the same event may have replaced the instance with a newly configured one.
    */
-  #send(effect: Extract<Effect, { type: 'send' }>, before: Router, after: Router): void {
+  #send(effect: Extract<Effect, { type: 'send' }>, { before, after }: InstanceChanges): void {
     const { instance, interface: interfaceName, advertisement } = effect;
     const { vrid, version } = advertisement;
-    const senderSetup = [after, before]
-      .flatMap(({ instances }) => instances[instance]?.setup ?? [])
-      .find((setup) => setup.interface === interfaceName && setup.vrid === vrid && setup.version === version);
+    const senderSetup = [after.get(instance)?.setup, before.get(instance)?.setup].find(
+      (setup) => setup?.interface === interfaceName && setup.vrid === vrid && setup.version === version,
+    );
     // After releasing its VIPs, an instance advertises from the real MAC. Otherwise switches would send traffic for the
     // virtual MAC to this host. An advertisement with priority 0 still uses the virtual MAC.
-    const isVirtual = advertisement.priority === 0 || after.instances[instance]?.holdsAddresses === true;
+    const isVirtual = advertisement.priority === 0 || after.get(instance)?.holdsAddresses === true;
     if (senderSetup !== undefined) this.#options.sockets.send(senderSetup, advertisement, isVirtual);
   }
 
@@ -123,11 +120,14 @@ export class EffectExecutor {
     notifySupervisor({ type: 'hand-over', instance, outcome, cause });
   }
 
-  #transition({ instance, from, to, cause }: Extract<Effect, { type: 'transition' }>, after: Router): void {
+  #transition(
+    { instance, from, to, cause }: Extract<Effect, { type: 'transition' }>,
+    after: InstanceChanges['after'],
+  ): void {
     const { clock, log, notifySupervisor } = this.#options;
     const level = to === 'FAULT' ? 'warning' : 'notice';
     log(level, `${instance} is ${to}`, { instance, from, to, cause });
-    const priority = after.instances[instance]?.priority ?? 0;
+    const priority = after.get(instance)?.priority ?? 0;
     notifySupervisor({ type: 'transition', instance, from, to, cause, at: clock.wall(), priority });
   }
 }

@@ -3,7 +3,7 @@
  * per-sender state. The algorithms themselves are in key-rotation.ts, hmac-verification.ts, replay-protection.ts and
  * hmac-signing-clock.ts.
  */
-import { createHmac } from 'node:crypto';
+import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { HmacKey } from '../../../model/config/hmac-key.ts';
@@ -32,8 +32,9 @@ import {
   type SenderState,
 } from '../protocol/replay-protection.ts';
 import type { HmacReport } from '../protocol/supervisor-messages.ts';
-import type { ClockOffsetStore } from './hmac-clock-offset-store.ts';
+import type { ClockOffsetStore, ClockOffsets } from './hmac-clock-offset-store.ts';
 import type { Log } from './journal-log.ts';
+import { PacedTask, type TaskTiming } from './paced-task.ts';
 import type { Sign } from './raw-sockets.ts';
 
 /**
@@ -41,8 +42,16 @@ import type { Sign } from './raw-sockets.ts';
  * immediately when one changes by 500 ms or more.
  */
 const [SAVE_INTERVAL_MS, SAVE_ON_DRIFT_MS] = [10_000, 500] as const;
+const MAX_SAVING_CPU_SHARE = 0.02;
 
-const hmac: HmacSha256 = (key, bytes) => createHmac('sha256', key).update(bytes).digest();
+/** Node needs longer to check a key that is given as bytes than to compute the HMAC. */
+const keyObjects = new WeakMap<Uint8Array, KeyObject>();
+
+const hmac: HmacSha256 = (key, bytes) => {
+  const keyObject = keyObjects.get(key) ?? createSecretKey(key);
+  keyObjects.set(key, keyObject);
+  return createHmac('sha256', keyObject).update(bytes).digest();
+};
 
 interface InstanceHmacState {
   rotation: KeyRotation;
@@ -65,6 +74,7 @@ export class HmacAuthenticator {
   readonly #log: Log;
   readonly #offsetStore: ClockOffsetStore | undefined;
   readonly #instances = new Map<string, InstanceHmacState>();
+  readonly #saving: PacedTask;
   #stored: KeyRotations = {};
   #savedAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -73,8 +83,9 @@ export class HmacAuthenticator {
    */
   readonly #savedOffsets = new Map<string, number>();
 
-  constructor(clock: Clock, log: Log, offsetStore: ClockOffsetStore | undefined) {
-    this.#clock = clock;
+  constructor(timing: TaskTiming & { readonly clock: Clock }, log: Log, offsetStore: ClockOffsetStore | undefined) {
+    this.#clock = timing.clock;
+    this.#saving = new PacedTask(timing, MAX_SAVING_CPU_SHARE, () => this.#saveOffsets());
     this.#log = log;
     this.#offsetStore = offsetStore;
   }
@@ -83,12 +94,14 @@ export class HmacAuthenticator {
    * Updates the HMAC settings of each instance from the configuration. An instance that was removed keeps its state
    * until {@link retainOnly} is called, so that its final advertisement is still signed.
    */
-  configure(config: Config, self: string): void {
+  configure(config: Pick<Config, 'instances'>, self: string): void {
+    const hasNew = config.instances.some(({ name }) => !this.#instances.has(name));
+    const saved = hasNew ? this.#offsetStore?.read(this.#clock.now()) : undefined;
     for (const instance of config.instances) {
       if (!instance.speakers.some(({ director }) => director === self)) continue;
       const { name, advertIntervalMs: intervalMs, foreignPeers } = instance;
       const before = this.#stored[name] ?? this.#instances.get(name)?.rotation;
-      const state = this.#instances.get(name) ?? this.#createState(name);
+      const state = this.#instances.get(name) ?? this.#createState(name, saved);
       const windowMs = getHmacWindowMs(intervalMs);
       state.allPeersManaged = foreignPeers.length === 0;
       state.tolerance = { windowMs, intervalMs, setBackMs: getSetBackThresholdMs(state.allPeersManaged, windowMs) };
@@ -176,6 +189,7 @@ export class HmacAuthenticator {
    * signed advertisements.
    */
   stop(): void {
+    this.#saving.cancel();
     if (this.#savedAtMs !== Number.NEGATIVE_INFINITY) this.#saveOffsets();
   }
 
@@ -198,8 +212,7 @@ export class HmacAuthenticator {
    * Creates the state for signing and verifying an instance's advertisements. After a restart, their timestamps
    * continue from the clock offsets that the previous VRRP process saved.
    */
-  #createState(name: string): InstanceHmacState {
-    const saved = this.#offsetStore?.read(this.#clock.now());
+  #createState(name: string, saved: ClockOffsets | undefined): InstanceHmacState {
     const own = saved?.signing[name];
     const senders = Object.entries(saved?.senders[name] ?? {}).map(
       ([source, offsetMs]) => [source as Address, restoreSenderState(offsetMs, saved?.atMs ?? 0)] as const,
@@ -226,7 +239,8 @@ export class HmacAuthenticator {
     const driftMs = Math.abs(offsetMs - (this.#savedOffsets.get(key) ?? Number.POSITIVE_INFINITY));
     if (nowMs - this.#savedAtMs < SAVE_INTERVAL_MS && driftMs < SAVE_ON_DRIFT_MS) return;
     this.#savedOffsets.set(key, offsetMs);
-    this.#saveOffsets();
+    this.#savedAtMs = nowMs;
+    this.#saving.request();
   }
 
   #saveOffsets(): void {

@@ -1,8 +1,7 @@
 /** Builds the per-instance status that the VRRP process reports to the supervisor. Does no I/O. */
-import type { Clock } from '../../kernel/clock.ts';
 import { listTrackerStatuses } from '../protocol/evaluate-trackers.ts';
 import type { Instance } from '../protocol/instance-state.ts';
-import type { Router } from '../protocol/router-state.ts';
+import type { RouterMaps } from '../protocol/router-table.ts';
 import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../protocol/supervisor-messages.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
 import type { InstanceLastPackets } from './last-packets.ts';
@@ -11,37 +10,35 @@ import type { VrrpSockets } from './raw-sockets.ts';
 import type { UnknownRouterEntry } from './unexpected-vrrp-senders.ts';
 import type { VirtualRoutes } from './virtual-routes.ts';
 
-/**
- * Returns a status report for each VRRP instance.
- * @param clock - used to convert monotonic times to epoch times
- */
-export function buildInstanceReports(
-  router: Router,
-  { lastPackets, unknownRouters }: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>,
-  authenticator: Pick<HmacAuthenticator, 'report'>,
-  sockets: Pick<VrrpSockets, 'countSent'>,
-  routes: Pick<VirtualRoutes, 'report'>,
-  clock: Pick<Clock, 'now' | 'wall'>,
-): InstanceReport[] {
-  const offsetMs = clock.wall() - clock.now();
-  return Object.values(router.instances).map((instance) => {
-    const trackers = listTrackerStatuses(instance.setup, router.around).map(
-      ({ kind, name, weight, state, isDown }): TrackerReport => ({ kind, name, weight, state, isDown }),
-    );
-    const { name } = instance.setup;
-    const added = router.addedVips?.[name];
-    return {
-      ...buildInstanceReport({ ...instance, setup: added?.setup ?? instance.setup }, offsetMs),
-      advertsSent: sockets.countSent(name),
-      ...buildLastPacketsReport(lastPackets.get(name), offsetMs),
-      trackers,
-      ...routes.report(instance),
-      hmac: authenticator.report(name, offsetMs),
-      owners: [router.probing?.[name], added?.probing].flatMap((probing) => probing?.owners ?? []),
-      ...(added === undefined ? {} : { probingVips: added.probing.addresses }),
-      strangers: unknownRouters.list(name, clock.now()).map((entry) => buildUnknownRouterReport(entry, offsetMs)),
-    };
-  });
+export interface ReportSources {
+  readonly router: RouterMaps;
+  readonly receiver: Pick<PacketReceiver, 'lastPackets' | 'unknownRouters'>;
+  readonly authenticator: Pick<HmacAuthenticator, 'report'>;
+  readonly sockets: Pick<VrrpSockets, 'countSent'>;
+  readonly routes: Pick<VirtualRoutes, 'report'>;
+  readonly nowMs: number;
+  /** Wall-clock time minus monotonic time. */
+  readonly offsetMs: number;
+}
+
+export function reportInstance(instance: Instance, sources: ReportSources): InstanceReport {
+  const { router, receiver, authenticator, sockets, routes, nowMs, offsetMs } = sources;
+  const trackers = listTrackerStatuses(instance.setup, router.around).map(
+    ({ kind, name, weight, state, isDown }): TrackerReport => ({ kind, name, weight, state, isDown }),
+  );
+  const { name } = instance.setup;
+  const added = router.addedVips.get(name);
+  return {
+    ...buildInstanceReport(added === undefined ? instance : { ...instance, setup: added.setup }, offsetMs),
+    advertsSent: sockets.countSent(name),
+    ...buildLastPacketsReport(receiver.lastPackets.get(name), offsetMs),
+    trackers,
+    ...routes.report(instance),
+    hmac: authenticator.report(name, offsetMs),
+    owners: [...(router.probing.get(name)?.owners ?? []), ...(added?.probing.owners ?? [])],
+    ...(added === undefined ? {} : { probingVips: added.probing.addresses }),
+    strangers: receiver.unknownRouters.list(name, nowMs).map((entry) => buildUnknownRouterReport(entry, offsetMs)),
+  };
 }
 
 function buildUnknownRouterReport(

@@ -2,11 +2,13 @@
 import type { Addresses } from '../../kernel/addresses.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import type { NetworkSnapshot } from './network-snapshot.ts';
+import { PacedTask, type TaskTiming } from './paced-task.ts';
 
-export interface InterfaceWatcherOptions {
+const MAX_CPU_SHARE = 0.25;
+
+export interface InterfaceWatcherOptions extends TaskTiming {
   readonly addresses: Addresses;
   readonly log: Log;
-  readonly afterInput: (fn: () => void) => void;
   /**
    * Returns whether an address is a VIP. When the kernel reports a new VIP, the interfaces are not read again, because
    * this process added or renewed that address itself.
@@ -19,18 +21,19 @@ export class InterfaceWatcher {
   readonly #options: InterfaceWatcherOptions;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
   readonly #unwatch: () => void;
-  #isScheduled = false;
-  #isStopped = false;
+  readonly #reading: PacedTask;
+  #ownMacs: ReadonlySet<string | null> = new Set();
 
   constructor(options: InterfaceWatcherOptions) {
     this.#options = options;
     this.#logChange = createChangeLogger(options.log);
+    this.#reading = new PacedTask(options, MAX_CPU_SHARE, () => this.#readAndNotify());
     this.#unwatch = options.addresses.watch({
-      onLink: () => this.#scheduleRead(),
+      onLink: () => this.#reading.request(),
       onAddress: ({ address }, change) => {
-        if (change === 'deleted' || !options.isVip(address)) this.#scheduleRead();
+        if (change === 'deleted' || !options.isVip(address)) this.#reading.request();
       },
-      onLost: () => this.#scheduleRead(),
+      onLost: () => this.#reading.request(),
     });
   }
 
@@ -40,21 +43,19 @@ export class InterfaceWatcher {
    */
   read(): NetworkSnapshot {
     const { addresses } = this.#options;
-    return { links: addresses.links(), addresses: addresses.addresses() };
+    const links = addresses.links();
+    this.#ownMacs = new Set(links.map(({ mac }) => mac));
+    return { links, addresses: addresses.addresses() };
+  }
+
+  /** Whether an interface had this MAC at the last read. */
+  isOwnMac(mac: string | null): boolean {
+    return this.#ownMacs.has(mac);
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#reading.cancel();
     this.#unwatch();
-  }
-
-  #scheduleRead(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#options.afterInput(() => {
-      this.#isScheduled = false;
-      if (!this.#isStopped) this.#readAndNotify();
-    });
   }
 
   /**

@@ -2,18 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Config } from '../../../model/config/config.ts';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
-import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
 import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../../config/joining-file.ts';
+import { readVrrpConfig } from '../../config/vrrp-config-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
-import { readJson } from '../../runtime/json-file.ts';
 import { readStateFile } from '../../runtime/state-file.ts';
-import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
 import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
 import { RecordingControl } from './event-recording-control.ts';
-import { LinkServer } from './supervisor-socket.ts';
+import type { SupervisorNotification } from './execute-state-machine-actions.ts';
+import type { OverloadGuard } from './overload-guard.ts';
+import { type LinkHandlers, LinkServer } from './supervisor-socket.ts';
 
 export interface VrrpProcessPaths {
   /**
@@ -30,11 +29,6 @@ export interface VrrpProcessPaths {
   readonly record?: boolean;
 }
 
-interface AgentConfigFile {
-  readonly self: string;
-  readonly config: Config;
-}
-
 const REPORT_INTERVAL_MS = 1_000;
 
 /**
@@ -46,38 +40,36 @@ export function startVrrpProcess(
   paths: VrrpProcessPaths,
   dependencies: LoopDependencies,
   manager: ServiceManager,
+  overload: OverloadGuard,
 ): (release: boolean) => Promise<void> {
   const { clock, log } = dependencies;
+  const pending: SupervisorNotification[] = [];
+  const sendNotifications = (): void => {
+    const changed = new Set(pending.map(({ instance }) => instance));
+    if (changed.size > 0) link.broadcast(pending.splice(0), changed);
+  };
   const loop = new VrrpLoop(dependencies, (notification) => {
-    const isDelivered = link.broadcast(notification);
-    if (notification.type !== 'relay') link.broadcast(loop.report());
-    return isDelivered;
+    if (link.hasClients && pending.push(notification) === 1) dependencies.afterInput(sendNotifications);
+    return link.hasClients;
   });
-  const link = new LinkServer(
-    paths.socket,
-    {
-      onMessage: (message, reply) => handleMessage(message, reply, () => loadConfig(loop, paths, dependencies)),
-      greeting: () => loop.report(),
-    },
-    log,
-  );
-  const handleMessage = (
-    message: ToVrrp,
-    reply: (message: FromVrrp) => void,
-    reloadConfig: () => string | null,
-  ): void => {
+  const report: LinkHandlers['report'] = (names) => {
+    sendNotifications(); // The supervisor must learn of a transition before it sees the result.
+    return { ...loop.report(names), ...(overload.isOverloaded && { isOverloaded: true }) };
+  };
+  const onMessage: LinkHandlers['onMessage'] = (message, reply) => {
     if (message.type === 'config') {
-      const error = reloadConfig();
-      reply(loop.report()); // Report first, so that the verification of a change sees its routes.
+      const error = loadConfig(loop, paths, dependencies);
+      link.broadcastFullReport(); // Report first, so that the verification of a change sees its routes.
       reply({ type: 'configured', error });
     } else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
     else if (message.type === 'holds') {
       loop.handleMessage(message);
-      reply(loop.report()); // Report now, so that the agent's state stops listing a released hold at once.
+      link.broadcast([]); // Report now, so that the agent's state stops listing a released hold at once.
     } else if (message.type !== 'record') loop.handleMessage(message);
     else if (message.on) reply(recording.start());
     else void recording.end('asked').then(reply);
   };
+  const link = new LinkServer(paths.socket, { onMessage, report }, log);
   const recording = new RecordingControl(loop, () => {
     return { folder: join(dirname(paths.config), 'recordings'), log, wallMs: clock.wall() };
   });
@@ -86,7 +78,8 @@ export function startVrrpProcess(
   loadConfig(loop, paths, dependencies);
   let cancel = (): void => undefined;
   const heartbeat = (): void => {
-    link.broadcast(loop.report());
+    overload.check();
+    link.broadcast([]);
     manager.watchdog();
     cancel = clock.setTimer(clock.now() + REPORT_INTERVAL_MS, heartbeat);
   };
@@ -96,8 +89,8 @@ export function startVrrpProcess(
     manager.stopping();
     await loop.stop(release); // Reports and watchdog pings continue while the loop waits for successors.
     cancel();
-    await recording.end('stopped');
-    link.close();
+    sendNotifications();
+    await Promise.all([recording.end('stopped'), link.close()]);
   };
 }
 
@@ -130,14 +123,13 @@ function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths
  */
 function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {
   try {
-    const file = readJson(paths.config);
+    const file = readVrrpConfig(paths.config);
     if (file === undefined) {
       log('info', 'no configuration yet', { path: paths.config });
       return null;
     }
-    const { self, config } = file as AgentConfigFile;
     loadKeyRotations(loop, paths, { log });
-    loop.configure(selectDirectorConfig(config, self), self);
+    loop.configure(file.config, file.self);
     return null;
   } catch (error) {
     const { message } = error as Error;

@@ -7,7 +7,8 @@ import * as z from 'zod/mini';
 import { decimal, dictionary, type Infer, integer } from '../../../model/config/field-schemas.ts';
 import { findMismatch } from '../../../model/config/schema-mismatch.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
-import type { Router } from '../protocol/router-state.ts';
+import type { InstanceChanges } from '../protocol/router-scheduler.ts';
+import { PacedTask, type TaskTiming } from './paced-task.ts';
 
 const recordSchema = z.object({
   /** When the instance last advertised as MASTER, in CLOCK_MONOTONIC ms. null if it has left that state. */
@@ -16,14 +17,16 @@ const recordSchema = z.object({
 });
 export type MasterRecord = Infer<typeof recordSchema>;
 
-export class MasterRecordStore {
-  readonly #path: string | undefined;
-  readonly #records: Map<string, MasterRecord>;
+const MAX_CPU_SHARE = 0.02;
 
-  /** @param path - undefined keeps the records only in memory */
-  constructor(path?: string) {
-    this.#path = path;
-    this.#records = new Map(path === undefined ? [] : readRecords(path));
+export class MasterRecordStore {
+  readonly #records: Map<string, MasterRecord>;
+  readonly #saving: PacedTask | undefined;
+
+  /** @param file - undefined keeps the records only in memory */
+  constructor(file?: { readonly path: string } & TaskTiming) {
+    this.#records = new Map(file === undefined ? [] : readRecords(file.path));
+    this.#saving = file && new PacedTask(file, MAX_CPU_SHARE, () => writeRecords(file.path, this.#records));
   }
 
   get(setup: InstanceSetup): MasterRecord {
@@ -31,10 +34,12 @@ export class MasterRecordStore {
   }
 
   /** Records the role of each instance without VIPs. For the other instances, the lifetimes of the VIPs show it. */
-  saveRoles(before: Router, after: Router): void {
-    const setups = [before, after].flatMap(({ instances }) => Object.values(instances).map(({ setup }) => setup));
-    for (const setup of setups.filter(({ addresses }) => addresses.length === 0)) {
-      const instance = Object.values(after.instances).find((other) => toRouterKey(other.setup) === toRouterKey(setup));
+  saveRoles({ before, after }: InstanceChanges): void {
+    const withoutVips = [...before.values(), ...after.values()].filter(({ setup }) => setup.addresses.length === 0);
+    if (withoutVips.length === 0) return;
+    const routers = new Map(after.values().map((instance) => [toRouterKey(instance.setup), instance]));
+    for (const { setup } of withoutVips) {
+      const instance = routers.get(toRouterKey(setup));
       // A MASTER that stops for a restart leaves its record to the next process.
       if (instance?.state === 'INIT' && instance.holdsAddresses) continue;
       const advertisedAtMs = instance?.state === 'MASTER' ? instance.lastAdvertMs : null;
@@ -42,16 +47,24 @@ export class MasterRecordStore {
     }
   }
 
-  /** This runs for every advertisement in a real-time process, so it does not call fsync. */
   update(setup: InstanceSetup, change: MasterRecord): void {
     this.#records.set(toRouterKey(setup), { ...this.get(setup), ...change });
-    if (this.#path === undefined) return;
-    try {
-      writeFileSync(`${this.#path}.new`, JSON.stringify(Object.fromEntries(this.#records)), { mode: 0o600 });
-      renameSync(`${this.#path}.new`, this.#path);
-    } catch {
-      // Advertising matters more. Without the file, a restart causes an ordinary election.
-    }
+    this.#saving?.request();
+  }
+
+  /** Writes the changes that are not in the file yet. */
+  flush(): void {
+    this.#saving?.flush();
+  }
+}
+
+/** This runs after advertisements in a real-time process, so it does not call fsync. */
+function writeRecords(path: string, records: ReadonlyMap<string, MasterRecord>): void {
+  try {
+    writeFileSync(`${path}.new`, JSON.stringify(Object.fromEntries(records)), { mode: 0o600 });
+    renameSync(`${path}.new`, path);
+  } catch {
+    // Advertising matters more. Without the file, a restart causes an ordinary election.
   }
 }
 

@@ -28,25 +28,25 @@ export class LameDuckAddresses {
    * at all times.
    */
   moveToLoopback(addresses: readonly VirtualAddress[], validSeconds: number): void {
-    const permanent = this.#listPermanentAddresses();
-    for (const vip of addresses) {
-      if (vip.interface !== LOOPBACK && !permanent.has(vip.address)) {
-        const error = this.#kernel.add({ ...toLoopbackAddress(vip), label: null, broadcast: null, validSeconds });
-        this.#logChange(`adding ${vip.address} to ${LOOPBACK}`, 'error', error?.message);
-      }
-    }
+    const moved = this.#listMovable(addresses);
+    const errors = this.#kernel.addAll(moved.map((vip) => ({ ...vip, label: null, broadcast: null, validSeconds })));
+    for (const [at, { address }] of moved.entries())
+      this.#logChange(`adding ${address} to ${LOOPBACK}`, 'error', errors[at]?.message);
     this.#virtual.awaitUsable(addresses);
     this.#virtual.release(addresses);
   }
 
   removeFromLoopback(addresses: readonly VirtualAddress[]): void {
     this.#virtual.awaitUsable(addresses); // Wait until the VIPs are usable on their interfaces, if they were added back.
+    const moved = this.#listMovable(addresses);
+    for (const [at, error] of this.#kernel.removeAll(moved).entries())
+      if (error !== undefined)
+        this.#logChange(`removing ${moved[at]?.address} from ${LOOPBACK}`, 'error', error.message);
+  }
+
+  #listMovable(addresses: readonly VirtualAddress[]): ReturnType<typeof toLoopbackAddress>[] {
     const permanent = this.#listPermanentAddresses();
-    for (const vip of addresses) {
-      if (vip.interface === LOOPBACK || permanent.has(vip.address)) continue;
-      const error = this.#kernel.remove(toLoopbackAddress(vip));
-      if (error !== undefined) this.#logChange(`removing ${vip.address} from ${LOOPBACK}`, 'error', error.message);
-    }
+    return addresses.filter((vip) => vip.interface !== LOOPBACK && !permanent.has(vip.address)).map(toLoopbackAddress);
   }
 
   /**

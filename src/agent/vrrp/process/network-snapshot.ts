@@ -26,15 +26,14 @@ export function toInterfaceStates(
   { links, addresses }: NetworkSnapshot,
   problems: Readonly<Record<string, string>>,
 ): Record<string, InterfaceState> {
+  const byLink = Map.groupBy(addresses.filter(isUsable), ({ ifindex }) => ifindex);
   return Object.fromEntries([
     ...Object.entries(problems).map(([name, problem]) => [name, { up: false, addresses: [], problem }]),
     ...links.map(({ name, index, up, running, mac }) => [
       name,
       {
         up: up && running,
-        addresses: addresses
-          .filter((address) => address.ifindex === index && isUsable(address))
-          .map(({ address }) => address),
+        addresses: (byLink.get(index) ?? []).map(({ address }) => address),
         ...(problems[name] === undefined ? {} : { problem: problems[name] }),
         ...(mac === '' && { hasNoMac: true }),
       },

@@ -83,8 +83,8 @@ export class VrrpSockets {
       socket.close();
       this.#open.delete(key);
     }
-    for (const instance of this.#sentCounts.keys())
-      if (!setups.some(({ name }) => name === instance)) this.#sentCounts.delete(instance);
+    const names = new Set(setups.map(({ name }) => name));
+    for (const instance of this.#sentCounts.keys()) if (!names.has(instance)) this.#sentCounts.delete(instance);
     for (const [key, group] of setupsBySocket) this.#updateSocket(key, group);
     for (const [key, options] of virtual) if (!this.#open.has(key)) this.#openSocket(key, options, []);
   }
@@ -137,6 +137,7 @@ export class VrrpSockets {
       onPacket: (packet) => {
         if (!sendsOnly) this.#onPacket(packet, this.#open.get(key)?.setups ?? []);
       },
+      countExpected: () => countAdvertisementsPerRound(this.#open.get(key)?.setups ?? []),
       onError: ({ message }) =>
         this.#logChange(`VRRP socket on ${interfaceName}`, 'warning', message, { interface: interfaceName }),
       onOpenProblem: (problem) => this.#setProblem(key, problem?.message),
@@ -150,6 +151,12 @@ export class VrrpSockets {
     open.problem = problem;
     this.#onProblemChange();
   }
+}
+
+/** Returns how many advertisements arrive until the slowest instance has had one. */
+function countAdvertisementsPerRound(setups: readonly InstanceSetup[]): number {
+  const longestMs = Math.max(...setups.map(({ advertIntervalMs }) => advertIntervalMs));
+  return setups.reduce((sum, { advertIntervalMs }) => sum + longestMs / advertIntervalMs, 0);
 }
 
 /**

@@ -6,33 +6,39 @@
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod/mini';
 import { timeSchema } from '../../../model/config/field-schemas.ts';
-import type { FromVrrp, ToVrrp } from '../protocol/supervisor-messages.ts';
+import { createLineReader } from '../../runtime/line-reader.ts';
+import { ReportEncoder } from '../protocol/report-changes.ts';
+import type { FromVrrp, FullReport, ToVrrp } from '../protocol/supervisor-messages.ts';
 import type { Hold } from '../protocol/takeover-hold.ts';
 import type { TrackerState } from '../protocol/tracked-state.ts';
 import type { Log } from './journal-log.ts';
 
 /**
- * The maximum length of one message. It is large because a whole configuration is sent as one line, and 1,000 services
- * take about 1 MB.
- */
-const MAX_LINE_LENGTH = 16 * 1024 * 1024;
-/**
  * The maximum amount of unsent data for one connection. If a supervisor stops reading and exceeds this limit, it is
- * disconnected.
+ * disconnected. A full report has about 500 bytes for each instance.
  */
-const MAX_BACKLOG_BYTES = 1024 * 1024;
+const MAX_BACKLOG_BYTES = 8 * 1024 * 1024;
+/** The wait is short, because the next process must start before the peers' master_down timers expire. */
+const CLOSE_TIMEOUT_MS = 200;
+/** A supervisor before 0.12.0 sends the whole configuration, with all services, after this text. */
+const CONFIG_MESSAGE_START = '{"type":"config","config":{';
 
 export interface LinkHandlers {
-  onMessage(message: ToVrrp, reply: (message: FromVrrp) => void): void;
-  /** Returns the first message to send on a new connection. */
-  greeting(): FromVrrp;
+  onMessage(message: Exclude<ToVrrp, { type: 'send-changes' }>, reply: (message: FromVrrp) => void): void;
+  /**
+   * Returns the current state.
+   * @param names - the instances to include; all by default
+   */
+  report(names?: Iterable<string>): FullReport;
 }
 
 export class LinkServer {
   readonly #server: Server;
-  readonly #clients = new Set<Socket>();
+  /** The connections. One that has asked for changes has an encoder. */
+  readonly #clients = new Map<Socket, ReportEncoder | undefined>();
   readonly #handlers: LinkHandlers;
   readonly #log: Log;
 
@@ -51,61 +57,68 @@ export class LinkServer {
     process.umask(mask);
   }
 
-  /**
-   * Sends a message to every connected client.
-   * @returns whether any client is connected
-   */
-  broadcast(message: FromVrrp): boolean {
-    for (const client of this.#clients) this.#write(client, message);
+  get hasClients(): boolean {
     return this.#clients.size > 0;
   }
 
-  close(): void {
-    for (const client of this.#clients) client.destroy();
+  /**
+   * Sends the messages to every client, followed by a report. They go in one write, so that the supervisor acts on the
+   * messages with the new state.
+   * @param names - the instances that may have changed; all by default
+   */
+  broadcast(messages: readonly FromVrrp[], names?: Iterable<string>): void {
+    for (const [client, encoder] of this.#clients)
+      this.#write(client, [...messages, encoder?.encode(this.#handlers.report(names)) ?? this.#handlers.report()]);
+  }
+
+  /** Sends a full report to every client. This is needed when the list of instances has changed. */
+  broadcastFullReport(): void {
+    for (const client of this.#clients.keys()) this.#sendFullReport(client);
+  }
+
+  /** Resolves when the clients have received all messages, or after a short time. */
+  async close(): Promise<void> {
     this.#server.close();
+    const clients = [...this.#clients.keys()];
+    const sent = clients.map((client) => new Promise<void>((resolve) => client.end(resolve)));
+    await Promise.race([Promise.all(sent), sleep(CLOSE_TIMEOUT_MS, undefined, { ref: false })]);
+    for (const client of clients) client.destroy();
   }
 
   #serve(socket: Socket): void {
-    this.#clients.add(socket);
+    this.#clients.set(socket, undefined);
     socket.setEncoding('utf8');
-    const lines = createLineReader(
-      (line) => this.#receive(socket, line),
-      () => socket.destroy(),
-    );
+    const lines = createLineReader({
+      onLine: (line) => this.#receive(socket, line),
+      onTooLong: () => socket.destroy(),
+      replace: (start) => (start.startsWith(CONFIG_MESSAGE_START) ? `${CONFIG_MESSAGE_START}}}` : undefined),
+    });
     socket.on('data', lines);
     socket.on('error', () => undefined); // A 'close' event follows.
     socket.on('close', () => this.#clients.delete(socket));
-    this.#write(socket, this.#handlers.greeting());
+    this.#write(socket, [{ ...this.#handlers.report(), offersChanges: true }]);
   }
 
   #receive(socket: Socket, line: string): void {
     const message = parseMessage(line);
     if (message === undefined)
       this.#log('warning', 'ignored an invalid or unknown message from the agent', { length: line.length });
-    else this.#handlers.onMessage(message, (reply) => this.#write(socket, reply));
+    else if (message.type === 'send-changes') {
+      this.#clients.set(socket, new ReportEncoder());
+      this.#sendFullReport(socket);
+    } else this.#handlers.onMessage(message, (reply) => this.#write(socket, [reply]));
   }
 
-  #write(socket: Socket, message: FromVrrp): void {
+  #sendFullReport(socket: Socket): void {
+    const report = this.#handlers.report();
+    this.#clients.get(socket)?.reset(report);
+    this.#write(socket, [report]);
+  }
+
+  #write(socket: Socket, messages: readonly FromVrrp[]): void {
     if (socket.writableLength > MAX_BACKLOG_BYTES) socket.destroy();
-    else socket.write(`${JSON.stringify(message)}\n`);
+    else socket.write(Buffer.from(messages.map((message) => `${JSON.stringify(message)}\n`).join('')));
   }
-}
-
-/** Assembles lines from chunks in linear time. */
-function createLineReader(onLine: (line: string) => void, onTooLong: () => void): (text: string) => void {
-  let pieces: string[] = [];
-  let length = 0;
-  return (text) => {
-    const [first = '', ...more] = text.split('\n');
-    pieces.push(first);
-    length += first.length;
-    for (const start of more) {
-      onLine(pieces.join(''));
-      pieces = [start];
-      length = start.length;
-    }
-    if (length > MAX_LINE_LENGTH) onTooLong();
-  };
 }
 
 const holdsSchema: z.ZodMiniType<readonly Hold[]> = z.array(
@@ -134,9 +147,9 @@ export function parseMessage(line: string): ToVrrp | undefined {
   if (!isRecord(value)) return undefined;
   switch (value['type']) {
     case 'ready':
-      return { type: 'ready' };
     case 'protections':
-      return { type: 'protections' };
+    case 'send-changes':
+      return { type: value['type'] };
     case 'holds':
       return z.validate(holdsSchema, value['holds']) ? (value as unknown as ToVrrp) : undefined;
     case 'yield':

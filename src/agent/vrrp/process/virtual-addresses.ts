@@ -4,6 +4,8 @@ import type { VirtualAddress } from '../protocol/instance-setup.ts';
 import type { Announcer } from './garp-announcer.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 
+const MAX_ADDRESSES_SHOWN = 5;
+
 export class VirtualAddresses {
   readonly #kernel: Addresses;
   readonly #announcer: Announcer;
@@ -17,18 +19,15 @@ export class VirtualAddresses {
 
   /** Adds the addresses. For an address that already exists, this renews its lifetime. */
   addOrRenew(addresses: readonly VirtualAddress[], validSeconds: number): void {
-    for (const vip of addresses) {
-      const error = this.#kernel.add({ ...vip, validSeconds });
-      this.#logChange(`adding ${vip.address} to ${vip.interface}`, 'error', error?.message);
-    }
+    const errors = this.#kernel.addAll(addresses.map((vip) => ({ ...vip, validSeconds })));
+    for (const [at, vip] of addresses.entries())
+      this.#logChange(`adding ${vip.address} to ${vip.interface}`, 'error', errors[at]?.message);
   }
 
   release(addresses: readonly VirtualAddress[]): void {
     this.#announcer.cancel(addresses);
-    for (const vip of addresses) {
-      const error = this.#kernel.remove(vip);
-      if (error !== undefined) this.#logChange(`removing ${vip.address}`, 'error', error.message);
-    }
+    for (const [at, error] of this.#kernel.removeAll(addresses).entries())
+      if (error !== undefined) this.#logChange(`removing ${addresses[at]?.address}`, 'error', error.message);
   }
 
   /**
@@ -36,7 +35,8 @@ export class VirtualAddresses {
    * warning is logged and the VRRP state transition continues.
    */
   awaitUsable(addresses: readonly VirtualAddress[]): void {
-    const what = `local route for ${addresses.map(({ address }) => address).join(', ')}`;
+    const shown = addresses.slice(0, MAX_ADDRESSES_SHOWN).map(({ address }) => address);
+    const what = `local route for ${shown.join(', ')}${addresses.length > shown.length ? ' and others' : ''}`;
     const isUsable = this.#kernel.awaitUsable(addresses);
     this.#logChange(
       what,

@@ -7,11 +7,19 @@ import { VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-ma
 import type { Link } from '../../kernel/addresses.ts';
 import type { Macvlan, Macvlans } from '../../kernel/macvlans.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
-import type { Router } from '../protocol/router-state.ts';
+import type { InstanceChanges } from '../protocol/router-scheduler.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
 import { isVirtualMacLink, type NetworkSnapshot, VIRTUAL_MAC_ALIAS_PREFIX } from './network-snapshot.ts';
+import type { TaskTiming } from './paced-task.ts';
+
+/** The kernel takes 10 ms or more to bring an interface down. Advertisements are sent between slices of this length. */
+const SLICE_MS = 20;
 
 export class VirtualInterfaces {
+  readonly #timing: TaskTiming;
+  /** The interfaces that are waiting to be brought down. */
+  readonly #goingDown = new Set<string>();
+  #isSliceScheduled = false;
   readonly #macvlans: Macvlans;
   readonly #log: Log;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
@@ -23,7 +31,8 @@ export class VirtualInterfaces {
   #links: readonly Link[] = [];
   #problems: Readonly<Record<string, string>> = {};
 
-  constructor(macvlans: Macvlans, log: Log) {
+  constructor(macvlans: Macvlans, timing: TaskTiming, log: Log) {
+    this.#timing = timing;
     this.#macvlans = macvlans;
     this.#log = log;
     this.#logChange = createChangeLogger(log);
@@ -57,8 +66,8 @@ export class VirtualInterfaces {
   }
 
   /** Brings up the interfaces of instances that have their VIPs. */
-  bringUpActive({ instances }: Router): void {
-    for (const { setup, holdsAddresses } of Object.values(instances))
+  bringUpActive({ after }: InstanceChanges): void {
+    for (const { setup, holdsAddresses } of after.values())
       if (holdsAddresses) this.#bringUp(setup.virtualMac?.interface);
   }
 
@@ -66,9 +75,12 @@ export class VirtualInterfaces {
    * Brings down the interfaces of instances that do not have their VIPs. An interface without an instance is left as it
    * is, because a starting instance may be about to take it over.
    */
-  bringDownInactive({ instances }: Router): void {
-    for (const { setup, holdsAddresses } of Object.values(instances))
-      if (!holdsAddresses) this.#set(setup.virtualMac?.interface, false);
+  bringDownInactive({ after }: InstanceChanges): void {
+    for (const { setup, holdsAddresses } of after.values()) {
+      const name = setup.virtualMac?.interface;
+      if (!holdsAddresses && name !== undefined && this.#up.get(name)) this.#goingDown.add(name);
+    }
+    if (this.#goingDown.size > 0 && !this.#isSliceScheduled) this.#bringDownSome(SLICE_MS);
   }
 
   /**
@@ -77,19 +89,36 @@ export class VirtualInterfaces {
    */
   stop(release: boolean): void {
     if (release) for (const { index } of this.#links) this.#macvlans.remove(index);
+    else this.#bringDownSome(Number.POSITIVE_INFINITY);
+    this.#goingDown.clear();
     this.#macvlans.close();
+  }
+
+  #bringDownSome(forMs: number): void {
+    const { clock, afterInput } = this.#timing;
+    const endMs = clock.now() + forMs;
+    for (const name of this.#goingDown) {
+      if (clock.now() >= endMs) break;
+      this.#goingDown.delete(name);
+      this.#set(name, false);
+    }
+    this.#isSliceScheduled = this.#goingDown.size > 0;
+    if (this.#isSliceScheduled) afterInput(() => this.#bringDownSome(SLICE_MS));
   }
 
   /** While an interface gets a new name, the old one has the same alias and MAC. Only one of them can be up. */
   #bringUp(name: string | undefined): void {
+    if (name === undefined) return;
+    this.#goingDown.delete(name);
+    if (this.#up.get(name) !== false) return;
     const alias = this.#links.find((link) => link.name === name)?.alias;
     for (const link of this.#links) if (link.alias === alias && link.name !== name) this.#set(link.name, false);
     this.#set(name, true);
   }
 
-  #set(name: string | undefined, up: boolean): void {
-    const was = name === undefined ? undefined : this.#up.get(name);
-    if (name === undefined || was === undefined || was === up) return;
+  #set(name: string, up: boolean): void {
+    const was = this.#up.get(name);
+    if (was === undefined || was === up) return;
     const error = this.#macvlans.setUp(name, up);
     this.#logChange(`setting interface ${name} ${up ? 'up' : 'down'}`, 'error', error?.message, { interface: name });
     if (error === undefined) this.#up.set(name, up);

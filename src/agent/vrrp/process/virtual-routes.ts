@@ -4,21 +4,23 @@
  */
 import type { RouteConfig } from '../../../model/route.ts';
 import { formatRoute } from '../../../model/route.ts';
-import type { Clock } from '../../kernel/clock.ts';
 import type { Routes } from '../../kernel/rtnetlink-routes.ts';
-import type { Instance } from '../protocol/instance-state.ts';
-import type { Router } from '../protocol/router-state.ts';
+import type { Effect, Instance } from '../protocol/instance-state.ts';
+import type { InstanceChanges } from '../protocol/router-scheduler.ts';
 import type { InstanceReport } from '../protocol/supervisor-messages.ts';
 import { createChangeLogger, type Log } from './journal-log.ts';
+import { PacedTask, type TaskTiming } from './paced-task.ts';
 
 const REPAIR_INTERVAL_MS = 1_000;
+const MAX_CPU_SHARE = 0.5;
 
 export class VirtualRoutes {
   readonly #kernel: Routes;
-  readonly #clock: Clock;
+  readonly #clock: TaskTiming['clock'];
+  readonly #instances: ReadonlyMap<string, Instance>;
+  readonly #applying: PacedTask;
   readonly #log: Log;
   readonly #logChange: ReturnType<typeof createChangeLogger>;
-  #hasStarted = false;
   #wanted: readonly RouteConfig[] = [];
   /** Whether the kernel may have routes that are not wanted. At first, they are those of the previous process. */
   #mayHaveObsolete = true;
@@ -26,26 +28,32 @@ export class VirtualRoutes {
   #errors = new Map<string, string | null>();
   #cancelTimer: () => void = () => undefined;
 
-  constructor(kernel: Routes, clock: Clock, log: Log) {
+  /** @param instances - always holds the current state of all instances */
+  constructor(kernel: Routes, instances: ReadonlyMap<string, Instance>, timing: TaskTiming, log: Log) {
     this.#kernel = kernel;
-    this.#clock = clock;
+    this.#instances = instances;
+    this.#clock = timing.clock;
+    this.#applying = new PacedTask(timing, MAX_CPU_SHARE, () => this.#apply());
     this.#log = log;
     this.#logChange = createChangeLogger(log);
   }
 
-  /**
-   * Applies the state of the instances. This must not be called before the first configuration.
-   * @param hasNewVips - whether VIPs were just added, which may make the gateway of a missing route reachable
-   */
-  update({ instances }: Router, hasNewVips: boolean): void {
-    const wanted = Object.values(instances).flatMap((instance) => (hasRoutes(instance) && instance.setup.routes) || []);
-    const isSame = wanted.length === this.#wanted.length && wanted.every((route, at) => route === this.#wanted[at]);
-    if (isSame && this.#hasStarted && !hasNewVips) return;
-    this.#hasStarted = true;
-    const texts = new Set(wanted.map(formatRoute));
-    this.#mayHaveObsolete ||= this.#wanted.some((route) => !texts.has(formatRoute(route)));
-    this.#wanted = wanted;
-    this.#reconcile();
+  /** Schedules the changes of the routes that follow from a change of the instances. */
+  update({ before, after }: InstanceChanges, effects: readonly Effect[]): void {
+    const hasChanged = after.entries().some(([name, instance]) => getRoutes(instance) !== getRoutes(before.get(name)));
+    // A new VIP may make the gateway of a missing route reachable.
+    const hasNewVips = this.#wanted.length > 0 && effects.some(({ type }) => type === 'add-addresses');
+    if (hasChanged || hasNewVips) this.#applying.request();
+  }
+
+  /** Schedules the changes for a new configuration. The first call removes the routes that a previous process left. */
+  configure(): void {
+    this.#applying.request();
+  }
+
+  /** Makes the scheduled changes now. */
+  flush(): void {
+    this.#applying.flush();
   }
 
   report({ setup: { routes }, state }: Instance): Pick<InstanceReport, 'routes'> {
@@ -58,7 +66,16 @@ export class VirtualRoutes {
   }
 
   stop(): void {
+    this.flush();
     this.#cancelTimer();
+  }
+
+  #apply(): void {
+    const wanted = [...this.#instances.values()].flatMap((instance) => getRoutes(instance) ?? []);
+    const texts = new Set(wanted.map(formatRoute));
+    this.#mayHaveObsolete ||= this.#wanted.some((route) => !texts.has(formatRoute(route)));
+    this.#wanted = wanted;
+    this.#reconcile();
   }
 
   #reconcile(): void {
@@ -86,6 +103,7 @@ export class VirtualRoutes {
 }
 
 /** A MASTER that stops for a restart is in INIT. It leaves its routes in place with its VIPs. */
-function hasRoutes({ state, holdsAddresses }: Instance): boolean {
-  return state === 'MASTER' || (state === 'INIT' && holdsAddresses);
+function getRoutes(instance: Instance | undefined): readonly RouteConfig[] | undefined {
+  const hasRoutes = instance?.state === 'MASTER' || (instance?.state === 'INIT' && instance.holdsAddresses);
+  return hasRoutes ? instance.setup.routes : undefined;
 }

@@ -31,22 +31,23 @@ export function withholdAddedVips(
   const entries = setups.flatMap((setup): [string, AddedVips][] => {
     const addresses = setup.addresses.map(({ address }) => address).filter((address) => !known.has(address));
     if (addresses.length === 0) return [];
-    const before = draft.addedVips[setup.name]?.probing;
+    const before = draft.addedVips.get(setup.name)?.probing;
     const probing = before?.addresses.join() === addresses.join() ? before : newProbing(addresses, draft.nowMs);
     return [[setup.name, { setup, probing }]];
   });
-  draft.addedVips = Object.fromEntries(entries);
+  draft.addedVips.clear();
+  for (const [name, added] of entries) draft.addedVips.set(name, added);
 }
 
 /** Returns the settings without the VIPs that the instance may not use yet. */
 export function getUsableSetup({ addedVips }: RouterDraft, setup: InstanceSetup): InstanceSetup {
-  const withheld = addedVips[setup.name]?.probing.addresses ?? [];
+  const withheld = addedVips.get(setup.name)?.probing.addresses ?? [];
   return { ...setup, addresses: setup.addresses.filter(({ address }) => !withheld.includes(address)) };
 }
 
 /** Sends the probes that are due. At the end of a round, gives each instance the VIPs that no other host uses. */
 export function advanceAddedVips(draft: RouterDraft): void {
-  for (const [name, added] of Object.entries(draft.addedVips)) {
+  for (const [name, added] of draft.addedVips) {
     const instance = draft.get(name);
     if (instance === undefined || instance.state === 'INIT') {
       setAddedVips(draft, name, undefined);
@@ -60,7 +61,7 @@ export function advanceAddedVips(draft: RouterDraft): void {
 
 /** Stores a neighbour's reply if its address is being probed. */
 export function recordAddedVipClaim(draft: RouterDraft, claim: Claim): void {
-  for (const [name, added] of Object.entries(draft.addedVips))
+  for (const [name, added] of draft.addedVips)
     setAddedVips(draft, name, { ...added, probing: addClaim(added.probing, claim, listTargets(draft, added)) });
 }
 
@@ -87,6 +88,6 @@ function listTargets(draft: RouterDraft, { setup, probing }: AddedVips): ProbeTa
 }
 
 function setAddedVips(draft: RouterDraft, name: string, added: AddedVips | undefined): void {
-  const { [name]: _before, ...others } = draft.addedVips;
-  draft.addedVips = added === undefined ? others : { ...others, [name]: added };
+  if (added === undefined) draft.addedVips.delete(name);
+  else draft.addedVips.set(name, added);
 }

@@ -1,5 +1,5 @@
 /** Finds other hosts that already use a VIP, from their replies to ARP or neighbour discovery probes. Does no I/O. */
-import { type Address, getFamily } from '../../../model/address.ts';
+import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { TrackedState } from './tracked-state.ts';
 import { getProbeInterface } from './virtual-mac.ts';
@@ -13,6 +13,12 @@ export interface Claim {
   readonly address: Address;
   /** The neighbour's MAC address, or null if the packet contains none. */
   readonly mac: string | null;
+}
+
+/** Where the replies to probes arrive. */
+export interface ProbedLink {
+  readonly interface: string;
+  readonly family: Family;
 }
 
 /** The addresses to probe on one interface. */

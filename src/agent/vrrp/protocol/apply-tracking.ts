@@ -9,36 +9,41 @@ import type { RouterDraft } from './router-draft.ts';
 import { listHoldFaults } from './takeover-hold.ts';
 import type { Eligibility } from './tracked-state.ts';
 
+/** A large sync group has a fault for each member on a failed interface, and each other member would list them all. */
+const MAX_GROUP_FAULTS = 5;
+
 export function applyTracking(draft: RouterDraft): void {
-  const eligibilities = new Map(
-    draft.instances.map((instance) => [instance.setup.name, draft.getEligibility(instance)]),
-  );
-  for (const [name, { priority, waitingFor }] of eligibilities) {
-    const instance = draft.get(name);
-    if (instance === undefined) continue;
-    const faults = listFaults(draft, instance, eligibilities);
+  const members = draft.list().map((instance) => ({ instance, eligibility: draft.getEligibility(instance) }));
+  const groupFaults = listGroupFaults(members);
+  for (const { instance, eligibility } of members) {
+    const { name, syncGroup } = instance.setup;
+    const { priority, waitingFor, faults: own } = eligibility;
     if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
     if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
+    if (syncGroup !== null && draft.scope?.skipsGroups) continue;
+    const faults = own.length > 0 ? own : (groupFaults?.get(syncGroup) ?? own);
     if (instance.faults.join() !== faults.join())
       draft.dispatch(name, { type: 'faults', faults, canServe: canServe(instance.setup, draft) });
   }
 }
 
-/** Returns the instance's own faults or, if it has none, those of the other members of its sync group. */
-function listFaults(
-  draft: RouterDraft,
-  { setup }: Instance,
-  eligibilities: ReadonlyMap<string, Eligibility>,
-): readonly string[] {
-  const own = eligibilities.get(setup.name)?.faults ?? [];
-  if (own.length > 0 || setup.syncGroup === null) return own;
-  return draft.instances
-    .filter((other) => other.setup.syncGroup === setup.syncGroup)
-    .flatMap((other) =>
-      (eligibilities.get(other.setup.name)?.faults ?? []).map(
-        (fault) => `${other.setup.name} of sync group ${setup.syncGroup} has a fault: ${fault}`,
-      ),
-    );
+/** Returns, by sync group, the faults of the members that have none of their own. */
+function listGroupFaults(
+  members: readonly { readonly instance: Instance; readonly eligibility: Eligibility }[],
+): ReadonlyMap<string | null, readonly string[]> | undefined {
+  const faulty = members.filter(
+    ({ instance, eligibility }) => instance.setup.syncGroup !== null && eligibility.faults.length > 0,
+  );
+  if (faulty.length === 0) return undefined;
+  return new Map(
+    [...Map.groupBy(faulty, ({ instance }) => instance.setup.syncGroup)].map(([group, own]) => {
+      const faults = own.flatMap(({ instance, eligibility }) =>
+        eligibility.faults.map((fault) => `${instance.setup.name} of sync group ${group} has a fault: ${fault}`),
+      );
+      const more = faults.length > MAX_GROUP_FAULTS ? [`and ${faults.length - MAX_GROUP_FAULTS} more`] : [];
+      return [group, [...faults.slice(0, MAX_GROUP_FAULTS), ...more]];
+    }),
+  );
 }
 
 /**

@@ -22,12 +22,19 @@
  *
  * A probe that is lost or cannot be sent finds no conflict, so it does not prevent the instance from serving.
  */
-import { type Address, type Family, getFamily } from '../../../model/address.ts';
-import { type Claim, findConflictingHosts, listProbeTargets, type ProbeTargets } from './address-conflicts.ts';
+import { type Address, getFamily } from '../../../model/address.ts';
+import {
+  type Claim,
+  findConflictingHosts,
+  listProbeTargets,
+  type ProbedLink,
+  type ProbeTargets,
+} from './address-conflicts.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Effect, Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Probing, Router } from './router-state.ts';
+import type { Probing } from './router-state.ts';
+import type { RouterMaps } from './router-table.ts';
 import { getMasterDownMs } from './state-transitions.ts';
 import { PROBE_COUNT, PROBE_INTERVAL_MS, PROBE_ROUND_MS } from './timer-intervals.ts';
 import type { TrackedState } from './tracked-state.ts';
@@ -46,7 +53,7 @@ export function newProbing(addresses: readonly Address[], nowMs: number): Probin
  * replies.
  */
 export function advanceProbes(draft: RouterDraft): void {
-  for (const [name, probing] of Object.entries(draft.probing)) {
+  for (const [name, probing] of draft.probing) {
     const instance = draft.get(name);
     const isWaiting = instance?.state === 'BACKUP' || instance?.state === 'FAULT';
     setProbing(draft, name, isWaiting ? advance(draft, probing, instance) : undefined);
@@ -59,14 +66,12 @@ export function advanceProbes(draft: RouterDraft): void {
  * @returns whether the instance was probing
  */
 export function stopProbing(draft: RouterDraft, name: string): boolean {
-  const isProbing = Object.hasOwn(draft.probing, name);
-  setProbing(draft, name, undefined);
-  return isProbing;
+  return draft.probing.delete(name);
 }
 
 /** Stores a neighbour's reply if its address is being probed. */
 export function recordClaim(draft: RouterDraft, claim: Claim): void {
-  for (const [name, probing] of Object.entries(draft.probing)) {
+  for (const [name, probing] of draft.probing) {
     const setup = draft.get(name)?.setup;
     if (setup !== undefined) setProbing(draft, name, addClaim(probing, claim, getProbeTargets(draft, setup, probing)));
   }
@@ -84,8 +89,7 @@ export function addClaim(probing: Probing, claim: Claim, targets: readonly Probe
 }
 
 export function getProbeTargets(draft: RouterDraft, setup: InstanceSetup, { addresses }: Probing): ProbeTargets[] {
-  const vips = new Set(draft.instances.flatMap((instance) => instance.setup.addresses.map(({ address }) => address)));
-  return listProbeTargets(addresses, setup, draft.around, vips);
+  return listProbeTargets(addresses, setup, draft.around, draft.vips);
 }
 
 /**
@@ -93,9 +97,8 @@ export function getProbeTargets(draft: RouterDraft, setup: InstanceSetup, { addr
  * @param probing - the new state, or undefined to end probing for the instance
  */
 function setProbing(draft: RouterDraft, name: string, probing: Probing | undefined): void {
-  if (probing === draft.probing[name]) return;
-  const { [name]: _before, ...others } = draft.probing;
-  draft.probing = probing === undefined ? others : { ...others, [name]: probing };
+  if (probing === undefined) draft.probing.delete(name);
+  else draft.probing.set(name, probing);
 }
 
 /**
@@ -110,20 +113,15 @@ export function getProbingDeadlineMs(probing: Probing, instance: Instance, aroun
  * Returns the links on which an instance is waiting for ARP or neighbour discovery replies, to learn whether another
  * host uses its VIPs.
  */
-export function listProbedLinks({
-  probing = {},
-  addedVips = {},
-  instances,
-}: Pick<Router, 'probing' | 'addedVips' | 'instances'>): { readonly interface: string; readonly family: Family }[] {
-  const atStartUp = Object.entries(probing).map(([name, own]) => ({ setup: instances[name]?.setup, probing: own }));
-  const links = [...atStartUp, ...Object.values(addedVips)].flatMap(({ setup, probing: { nextAtMs } }) => {
-    if (nextAtMs === null || setup === undefined) return [];
+export function listProbedLinks({ probing, addedVips, instances }: RouterMaps, name: string): ProbedLink[] {
+  const atStartUp = { setup: instances.get(name)?.setup, probing: probing.get(name) };
+  return [atStartUp, addedVips.get(name)].flatMap((check) => {
+    if (check?.setup === undefined || check.probing?.nextAtMs == null) return [];
+    const { setup } = check;
     return setup.addresses.flatMap((vip) =>
       [setup.family, getFamily(vip.address)].map((family) => ({ interface: getProbeInterface(setup, vip), family })),
     );
   });
-  const byKey = new Map(links.map((link) => [`${link.interface} ${link.family}`, link]));
-  return [...byKey.values()];
 }
 
 /**

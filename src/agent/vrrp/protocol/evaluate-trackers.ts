@@ -80,7 +80,7 @@ function listInterfaceFaults(setup: InstanceSetup, tracked: TrackedState, nowMs:
  * would become a second MASTER.
  */
 function listSocketFaults({ name }: InstanceSetup, { socketProblems = {} }: TrackedState): string[] {
-  return Object.entries(socketProblems).flatMap(([instance, problem]) => (instance === name ? [problem] : []));
+  return Object.hasOwn(socketProblems, name) ? [socketProblems[name] ?? ''] : [];
 }
 
 /**
@@ -89,6 +89,7 @@ function listSocketFaults({ name }: InstanceSetup, { socketProblems = {} }: Trac
  */
 function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedState): string[] {
   const { interface: own, addresses, routes = [], track, virtualMac } = setup;
+  if (routes.length === 0 && addresses.every((vip) => vip.interface === own)) return [];
   const covered = new Set([own, 'lo', virtualMac?.interface, ...track.interfaces.map(({ name }) => name)]);
   const listDown = (
     users: readonly { readonly interface?: string | undefined; readonly noTrack?: true | undefined }[],
@@ -204,9 +205,8 @@ export function updateInterfaceFacts(
 function trackLostAddresses(before: InterfaceFacts | undefined, { addresses }: InterfaceState, nowMs: number) {
   const lost = (before?.addresses ?? []).map((address) => [address, nowMs] as const);
   const earlier = Object.entries(before?.lostMs ?? {}).filter(([, atMs]) => nowMs < atMs + ADDRESS_LOSS_GRACE_MS);
-  return Object.fromEntries(
-    [...lost, ...earlier].filter(([address]) => !addresses.some((candidate) => candidate === address)),
-  );
+  const present = new Set<string>(addresses);
+  return Object.fromEntries([...lost, ...earlier].filter(([address]) => !present.has(address)));
 }
 
 /**

@@ -5,12 +5,12 @@ import { applyTracking } from './apply-tracking.ts';
 import { newProbing } from './duplicate-address-detection.ts';
 import { assumeScriptsHealthy } from './evaluate-trackers.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { FoundAddressState } from './instance-state.ts';
 import { newInstance } from './instance-state.ts';
 import { canKeepAddresses, changesMac, isSameRouter } from './reconfigure-instance.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Probing, RouterEvent } from './router-state.ts';
-import { getFoundStateInGroup } from './sync-group.ts';
+import type { RouterEvent } from './router-state.ts';
+import { listUsedVips } from './router-table.ts';
+import { adjustFoundStates } from './sync-group.ts';
 
 /**
  * Stops, updates and starts instances to match a new configuration. `found`, `silentMs` and `probes` apply to new
@@ -19,28 +19,28 @@ import { getFoundStateInGroup } from './sync-group.ts';
 export function reconfigureRouter(draft: RouterDraft, event: Extract<RouterEvent, { type: 'config' }>): void {
   const { setups, found: inKernel, silentMs = {}, probes = false, renames, present } = event;
   if (renames !== undefined) draft.rename(new Map(renames));
-  const known = new Set(draft.instances.flatMap(({ setup }) => setup.addresses.map(({ address }) => address)));
+  const known = listUsedVips(draft);
   const continuingMasters = removeObsoleteInstances(draft, setups);
   const kept = Object.fromEntries([...continuingMasters.keys()].map((name) => [name, 'fresh'] as const));
-  const found: Readonly<Record<string, FoundAddressState>> = { ...inKernel, ...kept };
+  let getFoundState = adjustFoundStates(draft, setups, { ...inKernel, ...kept });
   const added = setups.filter(({ name }) => draft.get(name) === undefined);
-  const adopted = added.filter((setup) => getFoundStateInGroup(draft, setup, setups, found) === 'fresh');
+  const adopted = added.filter((setup) => getFoundState(setup) === 'fresh');
   draft.around = { ...draft.around, scripts: { ...assumeScriptsHealthy(adopted), ...draft.around.scripts } };
   // Skip the duplicate address check for VIPs on the loopback. They are there because this director was MASTER until
   // recently, and still serves its existing connections.
-  const firstStarts = added.filter(
-    (setup) => silentMs[setup.name] === undefined && getFoundStateInGroup(draft, setup, setups, found) === 'absent',
-  );
-  if (probes) draft.probing = { ...draft.probing, ...startProbing(firstStarts, known, draft.nowMs) };
-  const running = setups.filter((setup) => !firstStarts.includes(setup));
+  const firstStarts = added.filter((setup) => silentMs[setup.name] === undefined && getFoundState(setup) === 'absent');
+  if (probes) startProbing(draft, firstStarts, known);
+  const starting = new Set(firstStarts);
+  const running = setups.filter((setup) => !starting.has(setup));
   if (present !== undefined) withholdAddedVips(draft, running, new Set([...known, ...present]));
   for (const setup of setups) applySetup(draft, getUsableSetup(draft, setup));
   applyTracking(draft);
+  getFoundState = adjustFoundStates(draft, setups, { ...inKernel, ...kept }); // A new fault may have ended a MASTER role.
   for (const setup of added) {
     const loopbackLifetimeMs = silentMs[setup.name];
     const before = continuingMasters.get(setup.name);
     const isMoved = before !== undefined && changesMac(before, setup);
-    const startup = { type: 'startup', found: getFoundStateInGroup(draft, setup, setups, found), isMoved } as const;
+    const startup = { type: 'startup', found: getFoundState(setup), isMoved } as const;
     draft.dispatch(
       setup.name,
       loopbackLifetimeMs === undefined ? startup : { ...startup, silentMs: loopbackLifetimeMs },
@@ -56,16 +56,11 @@ function applySetup(draft: RouterDraft, setup: InstanceSetup): void {
 }
 
 /** Starts duplicate address detection. Skips addresses that already belonged to any instance of this process. */
-function startProbing(
-  setups: readonly InstanceSetup[],
-  known: ReadonlySet<Address>,
-  nowMs: number,
-): Readonly<Record<string, Probing>> {
-  const added = setups.flatMap(({ name, addresses }) => {
+function startProbing(draft: RouterDraft, setups: readonly InstanceSetup[], known: ReadonlySet<Address>): void {
+  for (const { name, addresses } of setups) {
     const unknown = addresses.map(({ address }) => address).filter((address) => !known.has(address));
-    return unknown.length === 0 ? [] : [[name, newProbing(unknown, nowMs)] as const];
-  });
-  return Object.fromEntries(added);
+    if (unknown.length > 0) draft.probing.set(name, newProbing(unknown, draft.nowMs));
+  }
 }
 
 /**
@@ -79,17 +74,17 @@ function removeObsoleteInstances(
 ): ReadonlyMap<string, InstanceSetup> {
   const newSetupsByName = new Map(setups.map((setup) => [setup.name, setup]));
   const cause = 'removed from the configuration';
-  const ending = draft.instances.filter(({ setup }) => {
+  const ending = draft.list().filter(({ setup }) => {
     const after = newSetupsByName.get(setup.name);
     return after === undefined || !isSameRouter(setup, after);
   });
   const continuingMasters = new Map<string, InstanceSetup>();
   for (const { setup, state } of ending) {
     const after = newSetupsByName.get(setup.name);
-    const configured = draft.addedVips[setup.name]?.setup ?? setup;
+    const configured = draft.addedVips.get(setup.name)?.setup ?? setup;
     const staysMaster = state === 'MASTER' && after !== undefined && canKeepAddresses(configured, after);
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release: !staysMaster, cause });
-    draft.delete(setup.name);
+    draft.instances.delete(setup.name);
     if (staysMaster) continuingMasters.set(setup.name, setup);
   }
   return continuingMasters;

@@ -4,13 +4,14 @@
  */
 
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
-import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import type { DirectorConfig } from '../../../model/config/config.ts';
 import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig, VipConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
 import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
+import type { VrrpConfig } from './vrrp-config.ts';
 
 /** A usable address of the director, as read from the kernel. */
 export interface HostAddress {
@@ -29,8 +30,9 @@ export interface Setups {
  * Returns the settings of this director's VRRP instances, and the VIPs that it has without VRRP.
  * @param self - the director's name in the topology; a director that is in no instance gets an empty list
  */
-export function resolveSetups(config: Config, self: string, host: readonly HostAddress[]): Setups {
-  const own = host.filter(({ address }) => !listAllVips(config).has(address));
+export function resolveSetups(config: VrrpConfig, self: string, host: readonly HostAddress[]): Setups {
+  const vips = listAllVips(config);
+  const own = host.filter(({ address }) => !vips.has(address));
   const director = config.directors.find(({ name }) => name === self);
   return {
     instances: config.instances.flatMap((instance) => {
@@ -44,13 +46,13 @@ export function resolveSetups(config: Config, self: string, host: readonly HostA
 }
 
 /** Returns every VIP in the configuration. These never count as a host's own addresses. */
-export function listAllVips(config: Config): ReadonlySet<Address> {
+export function listAllVips(config: VrrpConfig): ReadonlySet<Address> {
   const moved = config.instances.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]);
   return new Set([...moved, ...config.directors.flatMap(({ vips }) => vips)].map(({ address }) => address));
 }
 
 function resolveInstanceSetup(
-  config: Config,
+  config: VrrpConfig,
   instance: InstanceConfig,
   speaker: VrrpRouterConfig,
   own: readonly HostAddress[],
@@ -119,7 +121,7 @@ function isRouted(
 }
 
 function listNeighbourAddresses(
-  config: Config,
+  config: VrrpConfig,
   { speakers, foreignPeers }: InstanceConfig,
   self: VrrpRouterConfig,
 ): Address[] {
@@ -150,7 +152,7 @@ function getFirstResultTime(timeoutMs: number): Pick<Tracker, 'firstResultMs'> {
   return firstResultMs > FIRST_RESULTS_TIMEOUT_MS ? { firstResultMs } : {};
 }
 
-function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSetup['track'] {
+function resolveTrackers(config: VrrpConfig, { track }: InstanceConfig): InstanceSetup['track'] {
   const toTracker = (tracker: { readonly name: string; readonly weight: number }): Tracker => ({
     ...tracker,
     reverse: false,
@@ -175,7 +177,7 @@ function resolveTrackers(config: Config, { track }: InstanceConfig): InstanceSet
 }
 
 function resolveStaticVips(
-  config: Config,
+  config: VrrpConfig,
   { vips, dips }: DirectorConfig,
   own: readonly HostAddress[],
 ): VirtualAddress[] {
@@ -212,7 +214,7 @@ function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: strin
  * address in exactly that network (fib_add_ifaddr in net/ipv4/fib_frontend.c). A DR realserver has the VIP too, so it
  * never answers a packet from that address. IPv6 VIPs are marked as deprecated and are not used as a source.
  */
-function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realservers }: Config): VirtualAddress {
+function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realservers }: VrrpConfig): VirtualAddress {
   const { address, prefixLength } = vip;
   const networks = own.filter(
     (host) => host.prefixLength < 32 && isInNetwork(address, host.address, host.prefixLength),
@@ -227,7 +229,7 @@ function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realser
   return replacesRoute ? { ...vip, prefixLength: 32 } : vip;
 }
 
-function hasLowerPriorityCommand(instance: InstanceConfig, { syncGroups }: Pick<Config, 'syncGroups'>): boolean {
+function hasLowerPriorityCommand(instance: InstanceConfig, { syncGroups }: Pick<VrrpConfig, 'syncGroups'>): boolean {
   const groups = syncGroups.filter(({ members }) => members.includes(instance.name));
   return [instance, ...groups].some(({ notify }) => notify.lowerPriority !== undefined);
 }

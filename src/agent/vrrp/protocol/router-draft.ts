@@ -1,14 +1,16 @@
 /**
- * A mutable copy of the state of all VRRP instances, which is used while one event is processed. It also collects the
+ * A mutable copy of the VRRP instances that an event touches, which is used while it is processed. It also collects the
  * actions (effects) that the event causes. The functions that change this copy are in reconfigure-router.ts,
  * apply-tracking.ts and sync-group.ts.
  */
 
-import { type Renames, withRenamedKeys } from '../../../model/config/renamed-instances.ts';
+import type { Address } from '../../../model/address.ts';
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import { formatConflictFaults } from './address-conflicts.ts';
 import { evaluateTrackers, waitForTable } from './evaluate-trackers.ts';
 import type { Effect, Instance, InstanceEvent } from './instance-state.ts';
-import type { AddedVips, Probing, Router, RouterStep, StaleMaster } from './router-state.ts';
+import type { AddedVips, Probing, Scope, StaleMaster } from './router-state.ts';
+import { copyEntries, listUsedVips, type RouterMaps, type RouterTable } from './router-table.ts';
 import { step } from './state-machine.ts';
 import { applyHolds, type Hold } from './takeover-hold.ts';
 import type { Eligibility, TrackedState } from './tracked-state.ts';
@@ -28,81 +30,80 @@ export function applyProbeResults(
   return { ...eligibility, waitingFor: eligibility.waitingFor ?? 'the duplicate address check of its VIPs' };
 }
 
-export class RouterDraft {
+export class RouterDraft implements RouterMaps {
   readonly nowMs: number;
+  readonly scope: Scope | undefined;
   around: TrackedState;
   holds: readonly Hold[];
-  /** Duplicate address detection state, by instance name. */
-  probing: Readonly<Record<string, Probing>>;
-  addedVips: Readonly<Record<string, AddedVips>>;
-  staleMasters: Readonly<Record<string, StaleMaster>>;
+  readonly instances: Map<string, Instance>;
+  readonly probing: Map<string, Probing>;
+  readonly addedVips: Map<string, AddedVips>;
+  readonly staleMasters: Map<string, StaleMaster>;
   readonly effects: Effect[] = [];
-  readonly #instances: Map<string, Instance>;
+  readonly #table: RouterTable;
+  #vips: ReadonlySet<Address> | undefined;
 
-  constructor(router: Router, nowMs: number) {
+  constructor(table: RouterTable, scope: Scope | undefined, nowMs: number) {
+    const names = scope?.instances;
+    this.#table = table;
     this.nowMs = nowMs;
-    this.around = router.around;
-    this.holds = router.holds;
-    this.probing = router.probing ?? {};
-    this.addedVips = router.addedVips ?? {};
-    this.staleMasters = router.staleMasters ?? {};
-    this.#instances = new Map(Object.entries(router.instances));
+    this.scope = scope;
+    this.around = table.around;
+    this.holds = table.holds;
+    this.instances = copyEntries(table.instances, names);
+    this.probing = copyEntries(table.probing, names);
+    this.addedVips = copyEntries(table.addedVips, names);
+    this.staleMasters = copyEntries(table.staleMasters, names);
+  }
+
+  /** The VIPs of all instances, also of those outside the scope. Do not read this before a new configuration is applied. */
+  get vips(): ReadonlySet<Address> {
+    this.#vips ??= this.scope === undefined ? listUsedVips(this) : this.#table.vips;
+    return this.#vips;
   }
 
   /** Returns a copy of the list, so that callers can change instances while they iterate. */
-  get instances(): readonly Instance[] {
-    return [...this.#instances.values()];
+  list(): readonly Instance[] {
+    return [...this.instances.values()];
   }
 
   get(name: string): Instance | undefined {
-    return this.#instances.get(name);
+    return this.instances.get(name);
   }
 
   put(instance: Instance): void {
-    this.#instances.set(instance.setup.name, instance);
-  }
-
-  delete(name: string): void {
-    this.#instances.delete(name);
+    this.instances.set(instance.setup.name, instance);
   }
 
   /** Gives instances new names. Their states, holds and probes stay as they are. */
   rename(renames: Renames): void {
     const toNewName = (name: string): string => renames.get(name) ?? name;
-    const { instances } = this;
-    this.#instances.clear();
+    const instances = this.list();
+    this.instances.clear();
     for (const instance of instances)
       this.put({ ...instance, setup: { ...instance.setup, name: toNewName(instance.setup.name) } });
     this.holds = this.holds.map((hold) => ({ ...hold, instance: hold.instance && toNewName(hold.instance) }));
-    this.probing = withRenamedKeys(this.probing, renames);
-    this.addedVips = withRenamedKeys(this.addedVips, renames);
-    this.staleMasters = withRenamedKeys(this.staleMasters, renames);
+    renameKeys(this.probing, renames);
+    renameKeys(this.addedVips, renames);
+    renameKeys(this.staleMasters, renames);
   }
 
   /** Sends an event to one instance. Does nothing if the instance does not exist. */
   dispatch(name: string, event: InstanceEvent): void {
-    const instance = this.#instances.get(name);
+    const instance = this.instances.get(name);
     if (instance === undefined) return;
     const stepped = step(instance, event, this.nowMs);
-    this.#instances.set(name, stepped.instance);
+    this.instances.set(name, stepped.instance);
     this.effects.push(...stepped.effects);
   }
 
   dispatchToAll(event: InstanceEvent): void {
-    for (const name of this.#instances.keys()) this.dispatch(name, event);
+    for (const name of this.instances.keys()) this.dispatch(name, event);
   }
 
   /** Returns an instance's priority, its faults and what it must wait for. See {@link computeEligibility}. */
   getEligibility(instance: Instance): Eligibility {
     return computeEligibility(this, instance, this.nowMs);
-  }
-
-  result(): RouterStep {
-    const { around, holds, probing, addedVips, staleMasters, effects } = this;
-    const instances = Object.fromEntries(this.#instances);
-    const added = Object.keys(addedVips).length === 0 ? {} : { addedVips };
-    const stale = Object.keys(staleMasters).length === 0 ? {} : { staleMasters };
-    return { router: { instances, around, holds, probing, ...added, ...stale }, effects };
   }
 }
 
@@ -110,11 +111,11 @@ export class RouterDraft {
  * Computes an instance's priority, its faults, and what it must wait for before it may become MASTER. The inputs are
  * the trackers, duplicate address detection and the holds (rules that keep this director from becoming MASTER).
  */
-export function computeEligibility(router: Omit<Router, 'instances'>, instance: Instance, nowMs: number): Eligibility {
-  const { around, holds, probing = {} } = router;
+export function computeEligibility(router: RouterMaps, instance: Instance, nowMs: number): Eligibility {
+  const { around, holds, probing } = router;
   const eligibility = applyProbeResults(
     waitForTable(evaluateTrackers(instance.setup, around, nowMs), instance, around, nowMs),
-    probing[instance.setup.name],
+    probing.get(instance.setup.name),
     instance,
   );
   return applyHolds(eligibility, holds, instance, nowMs);

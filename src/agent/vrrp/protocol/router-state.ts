@@ -35,7 +35,17 @@ export interface StaleMaster {
   readonly unanswered: number;
 }
 
-export type RouterEvent =
+/** The part of the router that an event touches (router-scheduler.ts). */
+export interface Scope {
+  readonly instances: readonly string[];
+  /** Set if other members of their sync groups are left out. The groups' faults and roles then stay as they are. */
+  readonly skipsGroups?: true;
+}
+
+/** An event without a scope touches every instance. */
+export type RouterEvent = RouterInput & { readonly scope?: Scope };
+
+type RouterInput =
   /**
    * Applies the first configuration or a changed one. The following fields apply only to new instances:
    * - `found`: the state of each instance's VIPs in the kernel.

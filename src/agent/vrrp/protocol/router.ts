@@ -15,14 +15,12 @@ import type { Instance } from './instance-state.ts';
 import { reconfigureRouter } from './reconfigure-router.ts';
 import { computeEligibility, RouterDraft } from './router-draft.ts';
 import type { Router, RouterEvent, RouterStep } from './router-state.ts';
-import {
-  checkStaleMaster,
-  forgetStaleMaster,
-  forgetStaleMastersOfOtherStates,
-  recordMasterClaim,
-} from './stale-master.ts';
-import { nextDeadlineMs as instanceDeadlineMs } from './state-machine.ts';
+import { type RouterMaps, RouterTable } from './router-table.ts';
+import { checkStaleMaster, forgetStaleMastersOfOtherStates, recordMasterClaim } from './stale-master.ts';
+import { nextDeadlineMs } from './state-machine.ts';
 import { alignSyncGroups, handOverGroup } from './sync-group.ts';
+
+const NEVER = Number.POSITIVE_INFINITY;
 
 export function newRouter(startedAtMs: number): Router {
   const around = { interfaces: {}, scripts: {}, services: {}, files: {}, ready: false, startedAtMs };
@@ -31,36 +29,33 @@ export function newRouter(startedAtMs: number): Router {
 
 /** Applies one event to the router. Never throws. An event for an unknown instance is ignored. */
 export function stepRouter(router: Router, event: RouterEvent, nowMs: number): RouterStep {
-  const draft = new RouterDraft(router, nowMs);
+  const table = new RouterTable(router);
+  const draft = applyEvent(table, event, nowMs);
+  table.update(draft, event.scope);
+  return { router: table.toRouter(), effects: draft.effects };
+}
+
+/** Returns the new state of the instances in the event's scope, and the effects. Does not change the table. */
+export function applyEvent(table: RouterTable, event: RouterEvent, nowMs: number): RouterDraft {
+  const draft = new RouterDraft(table, event.scope, nowMs);
   handleEvent(draft, event);
   if (event.type !== 'stop') reconcile(draft);
-  return draft.result();
+  return draft;
 }
 
-/** Returns the time at which the router needs its next `time` event, or null if no timer is running. */
-export function nextDeadlineMs(router: Router, nowMs: number): number | null {
-  const deadlines = Object.values(router.instances).flatMap((instance) => [
-    instanceDeadlineMs(instance),
-    ...listProbeDeadlinesMs(router, instance),
-    instance.waitingFor === null ? null : computeEligibility(router, instance, nowMs).opensAtMs,
-    getAddressLossDeadlineMs(instance.setup, router.around, nowMs),
-  ]);
-  const known = deadlines.filter((atMs) => atMs !== null);
-  return known.length === 0 ? null : Math.min(...known);
-}
-
-function listProbeDeadlinesMs({ probing = {}, addedVips = {}, around }: Router, instance: Instance): (number | null)[] {
-  const { name } = instance.setup;
-  const running = [probing[name], addedVips[name]?.probing].filter((own) => own !== undefined);
-  return running.map((own) => getProbingDeadlineMs(own, instance, around));
-}
-
-/**
- * Whether all instances have stopped. After a `stop` event, the result can remain false until other directors have
- * taken over the MASTER roles.
- */
-export function hasStopped(router: Router): boolean {
-  return Object.values(router.instances).every(({ state }) => state === 'INIT');
+/** Returns the time at which an instance needs its next `time` event, or null if none of its timers is running. */
+export function getDeadlineMs(router: RouterMaps, instance: Instance, nowMs: number): number | null {
+  const { around, probing, addedVips } = router;
+  const { setup, waitingFor } = instance;
+  const [atStartUp, added] = [probing.get(setup.name), addedVips.get(setup.name)?.probing];
+  const earliestMs = Math.min(
+    nextDeadlineMs(instance) ?? NEVER,
+    (atStartUp && getProbingDeadlineMs(atStartUp, instance, around)) ?? NEVER,
+    (added && getProbingDeadlineMs(added, instance, around)) ?? NEVER,
+    waitingFor === null ? NEVER : (computeEligibility(router, instance, nowMs).opensAtMs ?? NEVER),
+    getAddressLossDeadlineMs(setup, around, nowMs) ?? NEVER,
+  );
+  return earliestMs === NEVER ? null : earliestMs;
 }
 
 function handleEvent(draft: RouterDraft, event: RouterEvent): void {
@@ -90,7 +85,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       draft.dispatchToAll({ type: 'time' });
       break;
     case 'advertisement':
-      forgetStaleMaster(draft, event.instance);
+      draft.staleMasters.delete(event.instance);
       if (stopProbing(draft, event.instance)) applyTracking(draft); // Stopping the probes opens the gate, which must happen before the advertisement is handled.
       draft.dispatch(event.instance, event);
       break;
@@ -124,7 +119,7 @@ function reconcile(draft: RouterDraft): void {
   advanceProbes(draft);
   advanceAddedVips(draft);
   applyTracking(draft);
-  alignSyncGroups(draft);
+  if (!draft.scope?.skipsGroups) alignSyncGroups(draft);
   applyTracking(draft); // Again, because holds now apply to an instance that has just left MASTER.
   forgetStaleMastersOfOtherStates(draft);
 }
@@ -140,7 +135,8 @@ function onTracking(draft: RouterDraft, event: Extract<RouterEvent, { type: 'tra
   };
 }
 
-function onClaim(draft: RouterDraft, { type: _type, ...claim }: Extract<RouterEvent, { type: 'claim' }>): void {
+function onClaim(draft: RouterDraft, event: Extract<RouterEvent, { type: 'claim' }>): void {
+  const { type: _type, scope: _scope, ...claim } = event;
   recordClaim(draft, claim);
   recordAddedVipClaim(draft, claim);
   recordMasterClaim(draft, claim);
@@ -153,10 +149,11 @@ function onDropped(draft: RouterDraft, { isAlive, ...event }: Extract<RouterEven
 }
 
 function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses: readonly Address[]): void {
-  for (const { setup, state } of draft.instances) {
+  const missing = new Set(addresses);
+  for (const { setup, state } of draft.list()) {
     if (state !== 'MASTER') continue;
     const removed = setup.addresses.filter(
-      ({ interface: addressInterface, address }) => addressInterface === interfaceName && addresses.includes(address),
+      ({ interface: addressInterface, address }) => addressInterface === interfaceName && missing.has(address),
     );
     if (removed.length > 0)
       draft.dispatch(setup.name, { type: 'addresses-removed', addresses: removed.map(({ address }) => address) });
@@ -165,6 +162,6 @@ function onAddressesRemoved(draft: RouterDraft, interfaceName: string, addresses
 
 function stop(draft: RouterDraft, release: boolean): void {
   const cause = release ? 'stopped' : 'restarting';
-  for (const { setup, state } of draft.instances)
+  for (const { setup, state } of draft.list())
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release, cause, awaitSuccessor: release });
 }

@@ -4,11 +4,11 @@
  * discovery for its VIP, whichever program it runs. A host that forges such answers could take the VIP's traffic anyway.
  * Does no I/O.
  */
-import { type Family, getFamily } from '../../../model/address.ts';
-import type { Claim } from './address-conflicts.ts';
+import { getFamily } from '../../../model/address.ts';
+import type { Claim, ProbedLink } from './address-conflicts.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { RouterDraft } from './router-draft.ts';
-import type { Router } from './router-state.ts';
+import type { RouterMaps } from './router-table.ts';
 import { getProbeInterface } from './virtual-mac.ts';
 
 /** The time after the first stale advertisement, or after an answer, in which no probe is sent. */
@@ -25,42 +25,31 @@ export function checkStaleMaster(draft: RouterDraft, name: string): boolean {
   const target = instance?.state === 'BACKUP' ? findTarget(instance.setup) : undefined;
   if (target === undefined || draft.around.interfaces[target.interface]?.hasNoMac) return true;
   const { nowMs } = draft;
-  const { probeAtMs, unanswered } = draft.staleMasters[name] ?? { probeAtMs: nowMs + TRUST_MS, unanswered: 0 };
+  const { probeAtMs, unanswered } = draft.staleMasters.get(name) ?? { probeAtMs: nowMs + TRUST_MS, unanswered: 0 };
   const isDue = nowMs >= probeAtMs;
   if (isDue)
     draft.effects.push({ type: 'probe', instance: name, interface: target.interface, addresses: [target.address] });
   const next = isDue ? { probeAtMs: nowMs + PROBE_PAUSE_MS, unanswered: unanswered + 1 } : { probeAtMs, unanswered };
-  draft.staleMasters = { ...draft.staleMasters, [name]: next };
+  draft.staleMasters.set(name, next);
   return unanswered < MAX_UNANSWERED_PROBES;
 }
 
 export function recordMasterClaim(draft: RouterDraft, claim: Claim): void {
-  for (const name of Object.keys(draft.staleMasters)) {
+  for (const name of draft.staleMasters.keys()) {
     const target = findTarget(draft.get(name)?.setup);
-    if (target?.interface === claim.interface && target.address === claim.address) forgetStaleMaster(draft, name);
+    if (target?.interface === claim.interface && target.address === claim.address) draft.staleMasters.delete(name);
   }
 }
 
-export function forgetStaleMaster(draft: RouterDraft, name: string): void {
-  if (!Object.hasOwn(draft.staleMasters, name)) return;
-  const { [name]: _forgotten, ...others } = draft.staleMasters;
-  draft.staleMasters = others;
-}
-
 export function forgetStaleMastersOfOtherStates(draft: RouterDraft): void {
-  for (const name of Object.keys(draft.staleMasters))
-    if (draft.get(name)?.state !== 'BACKUP') forgetStaleMaster(draft, name);
+  for (const name of draft.staleMasters.keys())
+    if (draft.get(name)?.state !== 'BACKUP') draft.staleMasters.delete(name);
 }
 
-/** Returns the links on which an answer of a MASTER is expected. */
-export function listStaleMasterLinks({
-  staleMasters = {},
-  instances,
-}: Pick<Router, 'staleMasters' | 'instances'>): { readonly interface: string; readonly family: Family }[] {
-  return Object.entries(staleMasters).flatMap(([name, { unanswered }]) => {
-    const target = unanswered > 0 ? findTarget(instances[name]?.setup) : undefined;
-    return target === undefined ? [] : [{ interface: target.interface, family: getFamily(target.address) }];
-  });
+/** Returns the link on which an instance expects an answer of its MASTER, if any. */
+export function listStaleMasterLinks({ staleMasters, instances }: RouterMaps, name: string): ProbedLink[] {
+  const target = staleMasters.get(name)?.unanswered ? findTarget(instances.get(name)?.setup) : undefined;
+  return target === undefined ? [] : [{ interface: target.interface, family: getFamily(target.address) }];
 }
 
 /** Returns undefined if a live MASTER might not answer. The wait then has no limit, because two MASTERs are worse. */

@@ -3,7 +3,6 @@
  * VRRP process listens (/run/lvs-agent/vrrp.sock, mode 0600). Either side can restart on its own and may run a
  * different release. On connection, the VRRP process sends a full `report` and the supervisor sends `tracking`.
  */
-import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { Hold } from './takeover-hold.ts';
 import type { TrackerState } from './tracked-state.ts';
@@ -13,10 +12,12 @@ export type TrackerKind = TrackerReport['kind'];
 /** The messages that the supervisor sends to the VRRP process. */
 export type ToVrrp =
   /**
-   * Delivers a changed configuration. The supervisor has already written the configuration file, and has replaced
-   * references to secrets with their values.
+   * Tells the process to read the configuration file again. Releases before 0.12.0 send the configuration in `config`,
+   * and require that field, but no release uses its content.
    */
-  | { readonly type: 'config'; readonly config: Config }
+  | { readonly type: 'config'; readonly config: object }
+  /** Asks for `changes` in place of most reports. Send it only to a process whose report has `offersChanges`. */
+  | { readonly type: 'send-changes' }
   /**
    * The state of all trackers, by name. A service tracker is up while enough realservers are healthy. A file tracker is
    * keyed by its path and is down while the file exists. Older supervisors omit `files`. `processes` is absent
@@ -90,6 +91,34 @@ export interface InstanceReport extends Omit<ApiInstanceState, 'speech' | 'trans
   readonly trackers?: readonly TrackerReport[];
 }
 
+interface ProcessStatus {
+  /** Content hash of the running release. Older releases omit it. */
+  readonly release?: string;
+  /** Set if the kernel has refused real-time priority to the process. */
+  readonly lacksRealtime?: true;
+  /** Set while the process cannot keep up with its work (overload-guard.ts). */
+  readonly isOverloaded?: true;
+  readonly latenessMs: { readonly last: number; readonly worst: number };
+}
+
+/** The state of all instances. It is sent when the supervisor connects, after state transitions, and once a second. */
+export interface FullReport extends ProcessStatus {
+  readonly type: 'report';
+  readonly offersChanges?: true;
+  readonly instances: readonly InstanceReport[];
+}
+
+/** The fields of an instance that every advertisement changes. */
+export type InstanceCounters = readonly [name: string, sent: number, received: number, lastAdvertAt: number | null];
+
+/** What has changed since the last `report` or `changes` on this connection (report-changes.ts). */
+export interface ReportChanges extends ProcessStatus {
+  readonly type: 'changes';
+  /** The instances in which more than the counters have changed. */
+  readonly instances: readonly InstanceReport[];
+  readonly counters: readonly InstanceCounters[];
+}
+
 /** The messages that the VRRP process sends to the supervisor. */
 export type FromVrrp =
   /** Reply to `config`. If `error` is set, the previous configuration stays active. */
@@ -101,19 +130,8 @@ export type FromVrrp =
       readonly bytes: number;
       readonly error: string | null;
     }
-  /**
-   * Reports the state of all instances. This message is sent when the supervisor connects, at every state transition,
-   * and once a second.
-   */
-  | {
-      readonly type: 'report';
-      /** Content hash of the running release. Older releases omit it. */
-      readonly release?: string;
-      /** Set if the kernel has refused real-time priority to the process. */
-      readonly lacksRealtime?: true;
-      readonly latenessMs: { readonly last: number; readonly worst: number };
-      readonly instances: readonly InstanceReport[];
-    }
+  | FullReport
+  | ReportChanges
   /**
    * Asks the supervisor to forward the packets of existing connections to the director whose address is `to`. The
    * instance is about to take over the MASTER role from that director.

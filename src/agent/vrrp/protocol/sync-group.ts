@@ -35,25 +35,41 @@ export function handOverGroup(draft: RouterDraft, name: string, cause = 'manual 
 }
 
 /**
- * Returns the state of an instance's VIPs in the kernel at start-up, adjusted for the instance's sync group. If any
- * member of the group is still MASTER, all members start as MASTER. This includes a member that is new or has lost its
- * VIP.
+ * Returns a function that gives the state of an instance's VIPs in the kernel at start-up, adjusted for the instance's
+ * sync group. If any member of the group is still MASTER, all members start as MASTER. This includes a member that is
+ * new or has lost its VIP.
  */
-export function getFoundStateInGroup(
+export function adjustFoundStates(
   draft: RouterDraft,
-  setup: InstanceSetup,
   setups: readonly InstanceSetup[],
   found: Readonly<Record<string, FoundAddressState>>,
-): FoundAddressState {
-  const own = found[setup.name] ?? 'absent';
-  if (setup.syncGroup === null || own === 'fresh') return own;
-  const others = setups.filter((other) => other.syncGroup === setup.syncGroup && other.name !== setup.name);
-  const held = others.some(({ name }) => found[name] === 'fresh' || draft.get(name)?.state === 'MASTER');
-  return held ? 'fresh' : own;
+): (setup: InstanceSetup) => FoundAddressState {
+  const masters = setups.filter(({ name }) => found[name] === 'fresh' || draft.get(name)?.state === 'MASTER');
+  const heldGroups = new Set(masters.map(({ syncGroup }) => syncGroup));
+  return ({ name, syncGroup }) =>
+    syncGroup !== null && heldGroups.has(syncGroup) ? 'fresh' : (found[name] ?? 'absent');
+}
+
+/**
+ * Whether a member has changed in a way that {@link alignSyncGroups} may have to act on. It lists what `demoteGroup`
+ * and `promoteGroup` read.
+ */
+export function concernsGroup(before: Instance, after: Instance): boolean {
+  return (
+    before.state !== after.state ||
+    before.handingOver !== after.handingOver ||
+    isReady(before) !== isReady(after) ||
+    (before.lameDuck === null && after.lameDuck !== null)
+  );
+}
+
+/** `waitingFor` counts too: a new reason to wait may have appeared since the member became ready. */
+function isReady({ wantsMaster, waitingFor }: Instance): boolean {
+  return wantsMaster && waitingFor === null;
 }
 
 function listSyncGroups(draft: RouterDraft): Map<string, Instance[]> {
-  const grouped = draft.instances.filter(({ setup }) => setup.syncGroup !== null);
+  const grouped = draft.list().filter(({ setup }) => setup.syncGroup !== null);
   return Map.groupBy(grouped, ({ setup }) => setup.syncGroup ?? '');
 }
 
@@ -77,8 +93,6 @@ function demoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
  */
 function promoteGroup(draft: RouterDraft, members: readonly Instance[]): void {
   const now = members.flatMap(({ setup }) => draft.get(setup.name) ?? []);
-  // Check `waitingFor` too: a new reason to wait may have appeared since the member became ready.
-  const isReady = ({ wantsMaster, waitingFor }: Instance): boolean => wantsMaster && waitingFor === null;
   if (!now.some(isReady) || !now.every((member) => isReady(member) || isAwaitingSuccessor(member))) return;
   for (const member of now) {
     const { name, syncGroup } = member.setup;

@@ -48,10 +48,10 @@ export function applyHolds(
   instance: Instance,
   nowMs: number,
 ): Eligibility {
+  if (holds.length === 0) return eligibility;
   const faults = [...eligibility.faults, ...listHoldFaults(holds, instance.setup.name, nowMs)];
   if (instance.state === 'MASTER') return { ...eligibility, faults };
-  const active = holds
-    .filter((hold) => hold.instance === null || hold.instance === instance.setup.name)
+  const active = listHoldsOf(holds, instance.setup.name)
     .map((hold) => ({ reason: hold.reason, endsAtMs: getHoldEndMs(hold, instance) }))
     .filter(({ endsAtMs }) => endsAtMs === null || nowMs < endsAtMs);
   if (active.length === 0) return eligibility;
@@ -66,9 +66,19 @@ export function applyHolds(
 
 /** Returns the reasons of the holds that put an instance into FAULT. */
 export function listHoldFaults(holds: readonly Hold[], name: string, nowMs: number): string[] {
-  return holds
-    .filter(({ isFault, instance }) => isFault && (instance === null || instance === name))
+  return listHoldsOf(holds, name)
+    .filter(({ isFault }) => isFault)
     .flatMap(({ reason, untilMs }) => (untilMs === null || nowMs < untilMs ? [reason] : []));
+}
+
+/** Every instance may have a hold, and searching the list for each advertisement would take quadratic time. */
+const holdsByInstance = new WeakMap<readonly Hold[], Map<string, readonly Hold[]>>();
+
+function listHoldsOf(holds: readonly Hold[], name: string): readonly Hold[] {
+  const known = holdsByInstance.get(holds) ?? new Map<string, readonly Hold[]>();
+  const own = known.get(name) ?? holds.filter(({ instance }) => instance === null || instance === name);
+  holdsByInstance.set(holds, known.set(name, own));
+  return own;
 }
 
 function getHoldEndMs({ untilMs, endsAlone }: Hold, { setup, priority, masterAdvertMs, heardAtMs, sinceMs }: Instance) {

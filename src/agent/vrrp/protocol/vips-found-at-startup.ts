@@ -31,13 +31,16 @@ export function findInheritedAddresses(
   nowMs: number,
   getAdvertisedAtMs: (setup: InstanceSetup) => number | null | undefined = () => null,
 ): InheritedAddresses {
+  const byAddress = Map.groupBy(kernel, ({ address }) => address);
+  const listFound = ({ addresses }: InstanceSetup): FoundAddress[] =>
+    addresses.flatMap(({ address }) => byAddress.get(address) ?? []);
   const classify = (setup: InstanceSetup): FoundAddressState => {
-    if (setup.addresses.length > 0) return classifyFoundAddresses(setup, kernel, nowMs);
+    if (setup.addresses.length > 0) return classifyFoundAddresses(setup, listFound(setup), nowMs);
     const ageMs = nowMs - (getAdvertisedAtMs(setup) ?? Number.POSITIVE_INFINITY);
     return ageMs >= 0 && ageMs < 3 * setup.advertIntervalMs ? 'fresh' : 'absent';
   };
   const silent = setups.flatMap((setup) => {
-    const silentMs = getLameDuckRemainingMs(setup, kernel);
+    const silentMs = getLameDuckRemainingMs(setup, listFound(setup));
     return silentMs === undefined ? [] : [[setup.name, silentMs] as const];
   });
   return {

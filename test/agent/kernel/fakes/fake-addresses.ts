@@ -4,6 +4,7 @@ import type {
   AddressEvents,
   Addresses,
   AddressRequest,
+  AddressTarget,
   KernelAddress,
   Link,
 } from '../../../../src/agent/kernel/addresses.ts';
@@ -68,6 +69,14 @@ export class FakeAddresses implements Addresses {
       .filter(({ validSeconds }) => validSeconds === null || validSeconds > 0);
   }
 
+  addAll(requests: readonly AddressRequest[]) {
+    return requests.map((request) => this.add(request));
+  }
+
+  removeAll(targets: readonly AddressTarget[]) {
+    return targets.map((target) => this.remove(target));
+  }
+
   add(request: AddressRequest): KernelError | undefined {
     const link = this.#links.find(({ name }) => name === request.interface);
     const target = `${request.address}/${request.prefixLength} dev ${request.interface}`;
@@ -102,7 +111,7 @@ export class FakeAddresses implements Addresses {
     return true;
   }
 
-  remove(target: Pick<AddressRequest, 'interface' | 'address' | 'prefixLength'>): KernelError | undefined {
+  remove(target: AddressTarget): KernelError | undefined {
     const link = this.#links.find(({ name }) => name === target.interface);
     const found = this.#addresses.find(
       (address) =>

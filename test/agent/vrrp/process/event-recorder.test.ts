@@ -99,7 +99,7 @@ describe('Recorder', () => {
     return new Recorder({ folder: folder(), log, wallMs: WALL_MS, ...bound }, router, 0);
   };
   const fill = (recorder: Recorder, count: number): void => {
-    for (let step = 0; step < count; step++) recorder.step({ type: 'time' }, [], step, router);
+    for (let step = 0; step < count; step++) recorder.step({ type: 'time' }, [], step, () => router);
   };
 
   it('stops when it reaches the size limit', async () => {

@@ -62,8 +62,8 @@ class EventGate {
         links: () => addresses.links(),
         addresses: () => addresses.addresses(),
         awaitUsable: (added) => addresses.awaitUsable(added),
-        add: (request) => addresses.add(request),
-        remove: (target) => addresses.remove(target),
+        addAll: (requests) => addresses.addAll(requests),
+        removeAll: (targets) => addresses.removeAll(targets),
         close: () => addresses.close(),
         watch: (events) =>
           addresses.watch({

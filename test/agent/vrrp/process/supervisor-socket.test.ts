@@ -17,7 +17,7 @@ beforeEach(() => {
   received.length = 0;
   writeFileSync(join(dir, 'vrrp.sock'), 'left over');
   const handlers = {
-    greeting: () => GREETING,
+    report: () => GREETING,
     onMessage: (message: ToVrrp, answer: (message: FromVrrp) => void) => {
       received.push(message);
       if (message.type === 'config') answer({ type: 'configured', error: null });
@@ -26,9 +26,9 @@ beforeEach(() => {
   server = new LinkServer(join(dir, 'vrrp.sock'), handlers, () => undefined);
 });
 
-afterEach(() => {
+afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
-  server.close();
+  await server.close();
   rmSync(dir, { recursive: true });
 });
 
@@ -47,7 +47,7 @@ function connectSupervisor(): { socket: Socket; output: () => string } {
 describe('the supervisor socket', () => {
   it('replaces a stale socket file, has mode 0600 and sends a report on connection', async () => {
     const { output } = connectSupervisor();
-    await vi.waitFor(() => expect(output()).toBe(`${JSON.stringify(GREETING)}\n`));
+    await vi.waitFor(() => expect(output()).toBe(`${JSON.stringify({ ...GREETING, offersChanges: true })}\n`));
     expect(statSync(join(dir, 'vrrp.sock')).mode & 0o777).toBe(0o600);
   });
 
@@ -65,9 +65,29 @@ describe('the supervisor socket', () => {
     await vi.waitFor(() => expect(two.output()).not.toBe(''));
     one.socket.write('{"type":"config","config":{}}\n');
     await vi.waitFor(() => expect(one.output()).toContain('configured'));
-    server.broadcast({ type: 'transition', instance: 'public', from: 'BACKUP', to: 'MASTER', cause: 'x', at: 1 });
+    server.broadcast([{ type: 'transition', instance: 'public', from: 'BACKUP', to: 'MASTER', cause: 'x', at: 1 }]);
     await vi.waitFor(() => expect(two.output()).toContain('transition'));
     expect(two.output()).not.toContain('configured');
+  });
+
+  it('sends changes only to a client that asks for them', async () => {
+    const [old, current] = [connectSupervisor(), connectSupervisor()];
+    const listTypes = ({ output }: typeof old) => [...output().matchAll(/"type":"(\w+)"/g)].map(([, type]) => type);
+    current.socket.write('{"type":"send-changes"}\n');
+    await vi.waitFor(() => expect(listTypes(current)).toEqual(['report', 'report']));
+    server.broadcast([]);
+    await vi.waitFor(() =>
+      expect([old, current].map(listTypes)).toEqual([
+        ['report', 'report'],
+        ['report', 'report', 'changes'],
+      ]),
+    );
+  });
+
+  it('does not keep the configuration that an older supervisor sends', async () => {
+    const config = { services: 'x'.repeat(20 * 1024 * 1024) };
+    connectSupervisor().socket.write(`${JSON.stringify({ type: 'config', config })}\n{"type":"ready"}\n`);
+    await vi.waitFor(() => expect(received).toEqual([{ type: 'config', config: {} }, { type: 'ready' }]), 5000);
   });
 
   it('disconnects a client that exceeds the maximum line length', async () => {

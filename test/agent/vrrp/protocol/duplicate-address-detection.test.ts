@@ -3,7 +3,6 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Claim } from '../../../../src/agent/vrrp/protocol/address-conflicts.ts';
-import { listProbedLinks } from '../../../../src/agent/vrrp/protocol/duplicate-address-detection.ts';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { FoundAddressState } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
@@ -14,6 +13,7 @@ import {
 } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { address, instanceSetup, VIRTUAL_ADDRESS } from './config-fixtures.ts';
 import { RouterDriver } from './router-driver.ts';
+import { listAllProbedLinks } from './router-queries.ts';
 
 const VIP = '10.9.0.100';
 const FOREIGN = '02:00:00:00:00:99';
@@ -168,11 +168,11 @@ describe('probes', () => {
       ['eth1', VIP, '10.9.0.2', '10.9.0.1'],
       ['eth2', '10.9.1.100', '10.9.1.2', '10.9.0.1'],
     ]);
-    expect(listProbedLinks(driver.router).map((item) => `${item.interface} ${item.family}`)).toEqual([
+    expect(listAllProbedLinks(driver.router).map((item) => `${item.interface} ${item.family}`)).toEqual([
       'eth1 4',
       'eth2 4',
     ]);
-    expect(listProbedLinks(driver.until(PROBE_ROUND_MS).router)).toEqual([]);
+    expect(listAllProbedLinks(driver.until(PROBE_ROUND_MS).router)).toEqual([]);
   });
 
   it('stop when the VIP is removed from the configuration', () => {

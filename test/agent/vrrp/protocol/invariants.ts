@@ -1,7 +1,7 @@
 /** Invariants that must hold for a router after every event, mainly that each state runs exactly its own timers. */
 import type { Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import { nextDeadlineMs } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router } from '../../../../src/agent/vrrp/protocol/router-state.ts';
+import { nextDeadlineMs } from './router-queries.ts';
 
 /** Describes the first violated invariant, or returns undefined. */
 export function findBrokenInvariant(router: Router): string | undefined {

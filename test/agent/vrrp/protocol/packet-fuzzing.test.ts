@@ -9,12 +9,13 @@ import {
   type ReceivedPacket,
 } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { getSetBackThresholdMs, type SenderState } from '../../../../src/agent/vrrp/protocol/replay-protection.ts';
-import { newRouter, nextDeadlineMs, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import { fuzzPacket, PACKET_VARIANTS, type PacketVariant, validPacket, WALL_MS } from './fuzz-packets.ts';
 import { findBrokenInvariant } from './invariants.ts';
 import { isValidPacket } from './reference-validator.ts';
+import { nextDeadlineMs } from './router-queries.ts';
 import { pick, seededRandom } from './seeded-random.ts';
 
 const COUNT = inject('soak') ? 2_000_000 : 50_000;

@@ -4,9 +4,10 @@
  */
 import { expect } from 'vitest';
 import type { Effect } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import { newRouter, nextDeadlineMs, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { findBrokenInvariant } from './invariants.ts';
+import { nextDeadlineMs } from './router-queries.ts';
 
 export class RouterDriver {
   nowMs = 0;

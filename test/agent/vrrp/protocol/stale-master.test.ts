@@ -1,9 +1,9 @@
 /** Tests how long signed advertisements with a wrong timestamp keep a BACKUP from taking over. */
 import { expect, it } from 'vitest';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';
-import { listStaleMasterLinks } from '../../../../src/agent/vrrp/protocol/stale-master.ts';
 import { address, configuration, instance, instanceSetup } from './config-fixtures.ts';
 import { RouterDriver } from './router-driver.ts';
+import { listAllStaleMasterLinks } from './router-queries.ts';
 
 const VIP = address('10.9.0.100');
 const MINUTE_MS = 60_000;
@@ -17,7 +17,7 @@ function findTakeoverMs({ answersUntilMs = 0, everyMs = 1_000, setup = {}, link 
     driver.until(atMs);
     driver.dispatch({ type: 'dropped', instance: 'public', reason: 'hmac-stale', isAlive: true });
     const last = driver.effects.at(-1);
-    const isAsked = last?.type === 'probe' && last.atMs === atMs && listStaleMasterLinks(driver.router).length > 0;
+    const isAsked = last?.type === 'probe' && last.atMs === atMs && listAllStaleMasterLinks(driver.router).length > 0;
     if (isAsked && atMs < answersUntilMs)
       driver.dispatch({ type: 'claim', interface: 'eth1', address: VIP, mac: null });
   }
