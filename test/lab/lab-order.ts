@@ -9,6 +9,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
+  ['many-instances'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],

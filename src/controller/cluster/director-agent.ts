@@ -22,23 +22,26 @@ import { HostError } from './host-failure.ts';
 export interface DirectorAgent {
   readonly name: string;
   state(): Promise<AgentState>;
-  post(path: string, body: object): Promise<void>;
+  /** Sends one request for each body, in one script. If some are refused, the others are still sent. */
+  post(path: string, ...bodies: readonly object[]): Promise<void>;
   established(query: EstablishedQuery): Promise<EstablishedConnections>;
   /** Lists the IPVS connection entries that lead to these realserver addresses. */
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
 }
 
 const TIMEOUT_MS = 15_000;
+const EXTRA_STEP_MS = 2_000;
 
 export function createDirectorAgent(name: string, connection: Connection, signal?: AbortSignal): DirectorAgent {
-  const run = async (step: Step): Promise<string> => {
-    const { steps, failed } = await connection.runScript([step], {
-      timeoutMs: TIMEOUT_MS,
+  const runAll = async (script: readonly Step[]): Promise<string[]> => {
+    const { steps, failed } = await connection.runScript(script, {
+      timeoutMs: TIMEOUT_MS + (script.length - 1) * EXTRA_STEP_MS,
       ...(signal ? { signal } : {}),
     });
-    if (failed !== null) throw new HostError(name, `${step.name} failed: ${failed.stderr.trim().slice(0, 300)}`);
-    return steps[0]?.stdout ?? '';
+    if (failed !== null) throw new HostError(name, `${failed.name} failed: ${failed.stderr.trim().slice(0, 300)}`);
+    return script.map((_step, index) => steps[index]?.stdout ?? '');
   };
+  const run = async (step: Step): Promise<string> => (await runAll([step])).join('');
   return {
     name,
     async state() {
@@ -47,10 +50,11 @@ export function createDirectorAgent(name: string, connection: Connection, signal
       if (state === null) throw new HostError(name, `cannot read the agent's state: ${silence}`);
       return state;
     },
-    async post(path, body) {
-      const request = buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`);
-      const refusal = parseAgentError(await run({ name: AGENT_STEP, commands: [request] }));
-      if (refusal !== null) throw new HostError(name, `the agent request failed: ${refusal}`);
+    async post(path, ...bodies) {
+      const requests = bodies.map((body) => buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`));
+      const responses = await runAll(requests.map((request) => ({ name: AGENT_STEP, commands: [request] })));
+      const refusal = responses.map(parseAgentError).find((error) => error !== null);
+      if (refusal !== undefined) throw new HostError(name, `the agent request failed: ${refusal}`);
     },
     async established(query) {
       const text = establishedFact.script(query);

@@ -6,7 +6,9 @@
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import { createDirectorAgent } from '../director-agent.ts';
+import { batchMoves, formatInstanceNames } from '../failover/batch-moves.ts';
 import { handOver } from '../failover/failover.ts';
+import type { FailoverMove } from '../failover/failover-move.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 import { refreshAgent } from './wait-for-agents.ts';
@@ -55,23 +57,42 @@ export async function moveToPreferredDirectors(
   for (const host of instances.length > 0 ? directors : []) {
     if (!(await refreshAgent(run, host))) return false;
   }
-  for (const instance of instances) {
-    if (!(await moveToPreferredDirector(run, directors, instance))) return false;
+  const pending = new Set(instances);
+  for (;;) {
+    // The members of a sync group move with the first one, so the next move is planned from the new state.
+    const [move] = batchMoves(listLeaders(directors, pending).flatMap((instance) => planMove(directors, instance)));
+    if (move === undefined) return true;
+    for (const instance of move.instances) pending.delete(instance);
+    if (!(await runMove(run, directors, move))) return false;
   }
-  return true;
 }
 
-async function moveToPreferredDirector(run: Run, directors: readonly HostRun[], instance: string): Promise<boolean> {
+/** Leaves out all but one member of each sync group. */
+function listLeaders(directors: readonly HostRun[], instances: ReadonlySet<string>): string[] {
+  const wanted = directors.flatMap(({ target }) => target.wanted.director?.instances ?? []);
+  const groups = new Map(wanted.map(({ name, groupMembers = [] }) => [name, [name, ...groupMembers].sort()[0]]));
+  const members = Map.groupBy(instances, (name) => groups.get(name) ?? name);
+  return [...members.values()].flatMap((names) => names.slice(0, 1));
+}
+
+function planMove(directors: readonly HostRun[], instance: string): FailoverMove[] {
   const preferred = [...directors].sort((a, b) => getPriority(b, instance) - getPriority(a, instance))[0];
   const master = directors.find((host) => getRole(host, instance) === 'MASTER');
-  if (!preferred || !master || master === preferred || getRole(preferred, instance) !== 'BACKUP') return true;
-  const [name, from] = [preferred.target.wanted.host, master.target.wanted.host];
+  if (!preferred || !master || master === preferred || getRole(preferred, instance) !== 'BACKUP') return [];
+  const [to, from] = [preferred.target.wanted.host, master.target.wanted.host];
+  const others = directors.map(({ target }) => target.wanted.host).filter((other) => other !== to && other !== from);
+  return [{ instances: [instance], from, to, others, relayed: [], translated: [] }];
+}
+
+async function runMove(run: Run, directors: readonly HostRun[], move: FailoverMove): Promise<boolean> {
+  const { from, to: name } = move;
   const agents = directors.map((host) => createDirectorAgent(host.target.wanted.host, host.connection, run.signal));
-  const others = agents.map((agent) => agent.name).filter((other) => other !== name && other !== from);
   const byName = new Map(directors.map((host) => [host.target.wanted.host, host]));
+  const [master, preferred] = [byName.get(from), byName.get(name)];
+  if (master === undefined || preferred === undefined) throw new RangeError(`no connection to ${from} or ${name}`);
   try {
     const result = await handOver({
-      move: { instances: [instance], from, to: name, others, relayed: [], translated: [] },
+      move,
       directors: new Map(agents.map((agent) => [agent.name, agent])),
       oldAddresses: [],
       waitMs: 0,
@@ -83,7 +104,12 @@ async function moveToPreferredDirector(run: Run, directors: readonly HostRun[], 
   } catch (error) {
     return failHost(run, master, toHostFailure(from, error));
   }
-  run.emit({ type: 'changed', host: name, what: `became MASTER of ${instance}`, changes: [] });
+  run.emit({
+    type: 'changed',
+    host: name,
+    what: `became MASTER of ${formatInstanceNames(move.instances)}`,
+    changes: [],
+  });
   return (await refreshAgent(run, master)) && (await refreshAgent(run, preferred));
 }
 

@@ -10,43 +10,23 @@ import type { VerificationFinding } from '../../../model/status/verification.ts'
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
+import { batchMoves, formatInstanceNames } from './batch-moves.ts';
 import { listConnectionCaveats } from './connection-caveats.ts';
+import type { FailoverMove } from './failover-move.ts';
 import { findTargetObjections } from './target-objections.ts';
 
 export interface FailoverRequest {
   /**
-   * The VRRP instance to move. If null, the choice depends on the other fields:
+   * The VRRP instance or instances to move. If null, the choice depends on the other fields:
    * - With `back`, all instances move.
    * - With `to`, all instances that the director named in `to` runs move.
    * - With neither field, the topology must have only one instance or sync group.
    */
-  readonly instance: string | null;
+  readonly instance: string | readonly string[] | null;
   readonly to: string | null;
   readonly back: boolean;
   /** Whether to accept a target that serves the clients worse than the current MASTER. */
   readonly force?: boolean;
-}
-
-/** VRRP instances that move together. */
-export interface FailoverMove {
-  /** The names of the instances: one name, or all members of a sync group. */
-  readonly instances: readonly string[];
-  readonly from: string;
-  readonly to: string;
-  /** The other directors, which must be prevented from becoming MASTER during the move. */
-  readonly others: readonly string[];
-  /**
-   * The VIPs and ports of the affected DR and TUN services. After the hand-over, the new MASTER may receive packets of
-   * a connection that IPVS has not synced to it yet. It forwards those packets to the old MASTER.
-   */
-  readonly relayed: readonly Endpoint[];
-  /**
-   * The VIPs and ports of the affected NAT services and services on an external mark. Their connections survive the
-   * hand-over only if IPVS has synced them to the new MASTER. Services with source NAT are in neither list.
-   */
-  readonly translated: readonly Endpoint[];
-  /** One message for each kind of connection that the hand-over cannot keep or cannot count. */
-  readonly caveats?: readonly string[];
 }
 
 export interface FailoverPlan {
@@ -79,7 +59,7 @@ export class UnfitTargetError extends FailoverRefusedError {
   ) {
     const causes = objections.slice(0, MAX_QUOTED_OBJECTIONS).map(({ message }) => message);
     super(
-      `failover of ${instances.join(' and ')} refused, ${from} stays MASTER because ${to} cannot serve the clients: ${causes.join('; ')}`,
+      `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER because ${to} cannot serve the clients: ${causes.join('; ')}`,
       [...new Set(objections.slice(0, MAX_QUOTED_OBJECTIONS).flatMap(({ hints }) => hints))],
     );
   }
@@ -101,7 +81,7 @@ export function planFailover(config: Config, views: readonly DirectorView[], req
   const findings = request.force ? [] : verifyState(config, views);
   const planned = instanceGroups.map((group) => planGroup(config, { findings, views }, group, request));
   return {
-    moves: planned.flatMap((item) => (typeof item === 'string' ? [] : [item])),
+    moves: batchMoves(planned.filter((item) => typeof item !== 'string')),
     notes: planned.filter((candidate) => typeof candidate === 'string'),
   };
 }
@@ -131,10 +111,10 @@ export function validateFailoverRequest(config: Config, request: FailoverRequest
 
 function validateNames({ instances, directors }: Config, { instance, to }: FailoverRequest): void {
   if (instances.length === 0) throw new FailoverRefusedError('the topology has no VRRP instance', [], true);
-  if (instance !== null && !instances.some(({ name }) => name === instance)) {
-    const known = instances.map(({ name }) => name).join(', ');
-    throw new FailoverRefusedError(`unknown VRRP instance ${instance}`, [`valid names: ${known}`], true);
-  }
+  const names = instances.map(({ name }) => name);
+  const unknown = [instance ?? []].flat().find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw new FailoverRefusedError(`unknown VRRP instance ${unknown}`, [`valid names: ${names.join(', ')}`], true);
   if (to !== null && !directors.some(({ name }) => name === to)) {
     const known = directors.map(({ name }) => name).join(', ');
     throw new FailoverRefusedError(`unknown director ${to}`, [`valid names: ${known}`], true);
@@ -152,7 +132,8 @@ function groupInstances({ instances, syncGroups }: Config): InstanceGroup[] {
 
 function selectGroups(config: Config, { instance, to, back }: FailoverRequest): InstanceGroup[] {
   const instanceGroups = groupInstances(config);
-  if (instance !== null) return instanceGroups.filter((group) => group.some(({ name }) => name === instance));
+  const wanted = new Set([instance].flat());
+  if (instance !== null) return instanceGroups.filter((group) => group.some(({ name }) => wanted.has(name)));
   if (back) return instanceGroups;
   if (to !== null) return instanceGroups.filter((group) => group.every((item) => runsInstance(item, to)));
   if (instanceGroups.length === 1) return instanceGroups;

@@ -11,7 +11,11 @@
 import type { Address } from '../../../model/address.ts';
 import { MAX_REFRESH_PERIOD_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
-import { NEW_HAND_OVER, updateHandOverProgress } from '../../../model/status/planned-failover-progress.ts';
+import {
+  type HandOverProgress,
+  NEW_HAND_OVER,
+  updateHandOverProgress,
+} from '../../../model/status/planned-failover-progress.ts';
 import {
   type Endpoint,
   type EstablishedConnections,
@@ -20,7 +24,8 @@ import {
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
-import type { FailoverMove } from './failover-plan.ts';
+import { formatInstanceNames, listParts } from './batch-moves.ts';
+import type { FailoverMove } from './failover-move.ts';
 
 /**
  * How long to wait for the chosen BACKUP to become MASTER. This timeout does not apply while the old MASTER reports
@@ -141,14 +146,10 @@ function countNatConnections({ ipvs }: AgentState): number {
  */
 async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
   const others = move.others.map((name) => getAgent(directors, name));
-  const postToAll = (path: string, more: object) =>
-    Promise.all(
-      others.flatMap((other) =>
-        move.instances.map((instance) =>
-          other.post(path, { instance, owner: HOLD_OWNER, ...more }).catch(ignoreHostError),
-        ),
-      ),
-    );
+  const postToAll = (path: string, more: object) => {
+    const bodies = move.instances.map((instance) => ({ instance, owner: HOLD_OWNER, ...more }));
+    return Promise.all(others.map((other) => other.post(path, ...bodies).catch(ignoreHostError)));
+  };
   await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `failover to ${move.to}` });
   return async () => {
     await postToAll('/v1/release', {}).catch(() => undefined); // The holds also expire by themselves.
@@ -162,28 +163,38 @@ type TransferResult =
 async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
-  const [first = ''] = move.instances;
-  doing(move.from, `handing ${move.instances.join(' and ')} over to ${move.to}`);
-  await old.post('/v1/yield', { instance: first });
+  // The first member of a sync group takes the others with it.
+  const leaders = listParts(move).flatMap(({ instances }) => instances.slice(0, 1));
+  doing(move.from, `handing ${formatInstanceNames(move.instances)} over to ${move.to}`);
+  await old.post('/v1/yield', ...leaders.map((instance) => ({ instance })));
   const startMs = time.now();
-  let progress = NEW_HAND_OVER;
+  const progress = new Map<string, HandOverProgress>();
+  const findFailure = (name: string, before: AgentState, after: AgentState, elapsedMs: number): string | undefined => {
+    const instance = findInstance(before, name);
+    if (instance !== undefined)
+      progress.set(name, updateHandOverProgress(progress.get(name) ?? NEW_HAND_OVER, instance, elapsedMs));
+    if (progress.get(name)?.outcome === 'kept')
+      return `${move.from} is still MASTER of ${name}: ${instance?.cause}; ${describeSuccessorState(after, name)}`;
+    if (elapsedMs <= TAKEOVER_TIMEOUT_MS || instance?.handingOver !== undefined) return undefined;
+    return `${move.to} did not become MASTER of ${name}: ${describeSuccessorState(after, name)}`;
+  };
   const read = async (): Promise<TransferResult | null> => {
     const [before, after] = await Promise.all([old.state(), successor.state()]);
     const elapsedMs = time.now() - startMs;
-    if (move.instances.every((name) => getRole(after, name) === 'MASTER'))
-      return { outcome: 'taken', seconds: Math.round(elapsedMs / 10) / 100 };
-    const instance = findInstance(before, first);
-    if (instance !== undefined) progress = updateHandOverProgress(progress, instance, elapsedMs);
-    if (progress.outcome === 'kept')
-      return toFailedResult(
-        `${move.from} is still MASTER of ${first}: ${instance?.cause}; ${describeSuccessorState(after, first)}`,
-      );
-    if (elapsedMs > TAKEOVER_TIMEOUT_MS && instance?.handingOver === undefined)
-      return toFailedResult(`${move.to} did not become MASTER of ${first}: ${describeSuccessorState(after, first)}`);
-    return null;
+    const open = listParts(move).filter(({ instances }) => instances.some((name) => getRole(after, name) !== 'MASTER'));
+    if (open.length === 0) return { outcome: 'taken', seconds: Math.round(elapsedMs / 10) / 100 };
+    const failures = open.flatMap(({ instances: [name = ''] }) => findFailure(name, before, after, elapsedMs) ?? []);
+    if (failures.length < open.length) return null;
+    const movedCount = leaders.length - open.length;
+    const count = move.parts
+      ? `; ${movedCount} of the ${leaders.length} instances or sync groups in this batch moved`
+      : '';
+    return toFailedResult(`${failures[0]}${count}`);
   };
   const result = await pollUntil({ time, intervalMs: POLL_MS, timeoutMs: MAX_HAND_OVER_MS, read });
-  return result ?? toFailedResult(`${move.from} is still handing ${first} over; see lvsctl status`);
+  return (
+    result ?? toFailedResult(`${move.from} is still handing ${formatInstanceNames(leaders)} over; see lvsctl status`)
+  );
 }
 
 function describeSuccessorState(state: AgentState, name: string): string {
@@ -244,10 +255,15 @@ const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole
  * requests. SSH errors are thrown.
  */
 async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
-  for (const instance of move.instances) {
-    await getAgent(directors, move.to).post('/v1/relay/end', { instance }).catch(ignoreHostError);
-    await getAgent(directors, move.from).post('/v1/lame-duck/end', { instance }).catch(ignoreHostError);
-  }
+  // Ending relays takes a second, so the first request names them all. An agent before 0.12.0 ignores `others`.
+  const [instance, ...others] = move.instances;
+  const rest = others.map((other) => ({ instance: other }));
+  await getAgent(directors, move.to)
+    .post('/v1/relay/end', { instance, others }, ...rest)
+    .catch(ignoreHostError);
+  await getAgent(directors, move.from)
+    .post('/v1/lame-duck/end', { instance }, ...rest)
+    .catch(ignoreHostError);
 }
 
 function ignoreHostError(error: unknown): void {

@@ -2,7 +2,8 @@
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../verify/verify-cluster.ts';
-import { type FailoverMove, UnfitTargetError } from './failover-plan.ts';
+import type { FailoverMove } from './failover-move.ts';
+import { UnfitTargetError } from './failover-plan.ts';
 import { findTargetObjections, listMovingServices } from './target-objections.ts';
 
 /**

@@ -2,8 +2,10 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { selectNextInstances } from '../failover/batch-moves.ts';
 import { formatConnectionCount, handOver } from '../failover/failover.ts';
-import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import type { FailoverMove } from '../failover/failover-move.ts';
+import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { verifyState } from '../verify/state-verification.ts';
@@ -38,14 +40,12 @@ export async function evacuateDirector(options: EvacuationOptions): Promise<Host
   if (blocker !== null) return blocker;
   for (;;) {
     const views = await fetchAllViews(connections, time);
-    const role = listMasterInstances(views, director)[0];
-    if (role === undefined) return findInstanceWithoutMaster(config, views, director);
+    const roles = selectNextInstances(listMasterInstances(views, director));
+    if (roles.length === 0) return findInstanceWithoutMaster(config, views, director);
     try {
-      const { moves } = planFailover(config, views, { instance: role, to: null, back: false });
-      for (const move of moves) {
-        const problem = await moveRole(options, move, role);
-        if (problem !== null) return problem;
-      }
+      const [move] = planFailover(config, views, { instance: roles, to: null, back: false }).moves;
+      const problem = move === undefined ? null : await moveRole(options, move);
+      if (problem !== null) return problem;
     } catch (error) {
       if (!(error instanceof FailoverRefusedError)) throw error;
       return { why: error.message, hints: error.hints };
@@ -63,7 +63,7 @@ async function checkExternalVips(options: EvacuationOptions): Promise<HostProble
   return null;
 }
 
-async function moveRole(options: EvacuationOptions, move: FailoverMove, role: string): Promise<HostProblem | null> {
+async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise<HostProblem | null> {
   const { config, connections, verifier, director } = options;
   const problem = summarizeFailures(await verifier.verifyDirector(move.to));
   if (problem !== null) return { ...problem, why: `${move.to} cannot take over from ${director}: ${problem.why}` };
@@ -82,7 +82,10 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove, role: st
   const why = describeIncompleteHandOver(result, move.to);
   return why === null
     ? null
-    : { why: `cannot take ${director} out of service: ${why}`, hints: [`lvsctl failover ${role}`] };
+    : {
+        why: `cannot take ${director} out of service: ${why}`,
+        hints: [`lvsctl failover ${move.parts ? `--to ${move.to}` : move.instances[0]}`],
+      };
 }
 
 function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {

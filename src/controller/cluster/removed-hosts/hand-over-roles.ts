@@ -4,8 +4,10 @@ import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
+import { formatInstanceNames, selectNextInstances } from '../failover/batch-moves.ts';
 import { handOver } from '../failover/failover.ts';
-import { type FailoverMove, FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import type { FailoverMove } from '../failover/failover-move.ts';
+import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import { requireWorkingPaths } from '../failover/verify-failover.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
@@ -21,13 +23,17 @@ export function listMasterInstances({ facts }: HostRun): InstanceState[] {
 
 /** Returns false, and fails the host, if a VIP that the topology still needs cannot move. */
 export async function handOverRoles(run: Run, directors: readonly HostRun[], removed: HostRun): Promise<boolean> {
-  for (const { name } of listMasterInstances(removed)) {
-    // The instances of a sync group move together, so the state is read again for each instance.
+  // Each instance moves at most once, even if this director takes it back.
+  const pending = new Set(listMasterInstances(removed).map(({ name }) => name));
+  while (pending.size > 0) {
     for (const host of [removed, ...directors]) if (!(await refreshAgent(run, host))) return false;
-    const instance = listMasterInstances(removed).find((candidate) => candidate.name === name);
-    if (instance === undefined || !needsSuccessor(instance, directors)) continue;
+    const needed = listMasterInstances(removed).filter(
+      (one) => pending.has(one.name) && needsSuccessor(one, directors),
+    );
+    const names = selectNextInstances(needed.map(({ name }) => name));
+    if (names.length === 0) break;
     try {
-      await handOverInstance(run, directors, removed, name);
+      for (const name of await handOverNext(run, directors, removed, names)) pending.delete(name);
     } catch (error) {
       return failHost(run, removed, toHostFailure(removed.target.wanted.host, error));
     }
@@ -43,18 +49,23 @@ function needsSuccessor({ vips }: InstanceState, directors: readonly HostRun[]):
   return wanted.some(({ address }) => vips.includes(address) && !held.includes(address));
 }
 
-/** @throws HostError, ConnectionFailure */
-async function handOverInstance(
+/**
+ * Moves the first of the instances, or a batch of them.
+ * @returns the instances that moved
+ * @throws HostError, ConnectionFailure
+ */
+async function handOverNext(
   run: Run,
   directors: readonly HostRun[],
   removed: HostRun,
-  instance: string,
-): Promise<void> {
+  instances: readonly string[],
+): Promise<readonly string[]> {
   const { host: name } = removed.target.wanted;
   const { running } = await readRecords(name, removed.connection, run.shared.digest);
-  if (running === null) throw new HostError(name, `cannot hand over ${instance}: the configuration is unreadable`);
+  if (running === null)
+    throw new HostError(name, `cannot hand over ${formatInstanceNames(instances)}: the configuration is unreadable`);
   const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
-  const move = await chooseMove(running.config, hosts, name, instance);
+  const move = await chooseMove(running.config, hosts, name, instances);
   const result = await handOver({
     move,
     directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
@@ -67,13 +78,19 @@ async function handOverInstance(
     stopping: run.stopping,
   });
   if (result.outcome === 'failed') throw new HostError(name, result.message, [SUCCESSOR_HINT]);
-  run.emit({ type: 'changed', host: move.to, what: `became MASTER of ${move.instances.join(' and ')}`, changes: [] });
+  run.emit({
+    type: 'changed',
+    host: move.to,
+    what: `became MASTER of ${formatInstanceNames(move.instances)}`,
+    changes: [],
+  });
   const lost = (result.lost ?? 0) + (result.outcome === 'done' ? (result.left ?? 0) : 0);
   if (lost > 0)
     run.emit({
       type: 'warning',
       message: `${lost} connections of ${name} were not synced to ${move.to}, and may break`,
     });
+  return move.instances;
 }
 
 /** Plans the failover to the most preferred of the remaining directors that can take over. */
@@ -81,14 +98,15 @@ async function chooseMove(
   config: Config,
   hosts: ReadonlyMap<string, HostRun>,
   from: string,
-  instance: string,
+  instances: readonly string[],
 ): Promise<FailoverMove> {
   const views = [...hosts].flatMap(([director, { facts }]) =>
     facts.agent?.state ? [{ director, state: facts.agent.state, silence: null }] : [],
   );
-  const candidates = (config.instances.find(({ name }) => name === instance)?.speakers ?? [])
-    .map(({ director }) => director)
-    .filter((director) => director !== from && hosts.has(director));
+  const listDirectors = (instance: string | undefined): string[] =>
+    config.instances.find(({ name }) => name === instance)?.speakers.map(({ director }) => director) ?? [];
+  const candidates = listDirectors(instances[0]).filter((director) => director !== from && hosts.has(director));
+  const instance = instances.filter((name) => listDirectors(name).join() === listDirectors(instances[0]).join());
   const connections = new Map([...hosts].map(([name, { connection }]) => [name, connection]));
   const refusals: string[] = [];
   for (const to of candidates) {
@@ -103,5 +121,9 @@ async function chooseMove(
     }
   }
   const why = refusals.join('; ') || 'no remaining director runs this instance';
-  throw new HostError(from, `cannot remove this director, which is MASTER of ${instance}: ${why}`, [SUCCESSOR_HINT]);
+  throw new HostError(
+    from,
+    `cannot remove this director, which is MASTER of ${formatInstanceNames(instance)}: ${why}`,
+    [SUCCESSOR_HINT],
+  );
 }

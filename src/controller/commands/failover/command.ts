@@ -8,8 +8,8 @@ import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import { type HandOverResult, handOver } from '../../cluster/failover/failover.ts';
+import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import {
-  type FailoverMove,
   type FailoverPlan,
   FailoverRefusedError,
   type FailoverRequest,
@@ -44,7 +44,7 @@ interface FailoverOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-The instances of a sync group move together.
+The instances of a sync group move together. More than 8 instances or sync groups move in batches of up to 64.
 
 In DR and TUN mode no connection is lost. The old MASTER keeps serving until the new one advertises. The new MASTER
 then relays packets to the old one for connections that have not been synced yet.
@@ -212,7 +212,7 @@ interface HandOverContext extends FailoverLimits {
   readonly stopping: () => boolean;
 }
 
-/** Moves the MASTER roles one at a time, and stops at the first move that does not succeed. */
+/** Runs the moves in order, and stops at the first one that does not succeed. */
 async function handOverAll(
   config: Config,
   polledDirectors: readonly PolledDirector[],

@@ -1,8 +1,10 @@
 /** Text and JSON output of `lvsctl failover`. */
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
+import { formatInstanceNames, listParts } from '../../cluster/failover/batch-moves.ts';
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
-import type { FailoverMove, FailoverPlan } from '../../cluster/failover/failover-plan.ts';
+import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
+import type { FailoverPlan } from '../../cluster/failover/failover-plan.ts';
 import type { Output } from '../../output/output.ts';
 
 export function printHandOverResult(output: Output, move: FailoverMove, result: HandOverResult): void {
@@ -13,7 +15,7 @@ export function printHandOverResult(output: Output, move: FailoverMove, result: 
 
 function printRefusal(output: Output, { instances, from, to }: FailoverMove, lost: number): void {
   output.error(
-    `failover of ${instances.join(' and ')} refused, ${from} stays MASTER: ${formatConnectionCount(lost)} not synced to ${to} would be lost`,
+    `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(lost)} not synced to ${to} would be lost`,
   );
   output.note(
     `hint: retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${lost}`,
@@ -25,7 +27,7 @@ function printSuccess(
   move: FailoverMove,
   { seconds, left, lost }: Extract<HandOverResult, { outcome: 'done' }>,
 ): void {
-  const names = move.instances.join(' and ');
+  const names = formatInstanceNames(move.instances);
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
   if (lost > 0) output.warn(`lost ${formatConnectionCount(lost)} (NAT) that had not been synced to ${move.to}`);
   for (const caveat of move.caveats ?? []) output.warn(caveat);
@@ -39,8 +41,8 @@ function printSuccess(
   }
 }
 
-function formatSyncGroupNote({ instances }: FailoverMove): string {
-  return instances.length > 1 ? ' (moved together as a sync group)' : '';
+function formatSyncGroupNote({ instances, parts }: FailoverMove): string {
+  return instances.length > 1 && parts === undefined ? ' (moved together as a sync group)' : '';
 }
 
 export function buildFailoverDocument(
@@ -49,12 +51,20 @@ export function buildFailoverDocument(
   done: readonly { readonly move: FailoverMove; readonly result: HandOverResult }[],
   verification: VerificationReport | null,
 ): object {
-  const moves = done.map(({ move: { instances, from, to, caveats }, result }) => ({
-    instances,
-    from,
-    to,
-    ...result,
-    ...(caveats && { caveats }),
-  }));
+  const moves = done.flatMap(({ move, result }) =>
+    listParts(move).map(({ instances, from, to, caveats }, index) => ({
+      instances,
+      from,
+      to,
+      ...(index === 0 ? result : withoutCounts(result)),
+      ...(caveats && { caveats }),
+    })),
+  );
   return { schema: 1, cluster, moves, notes, verification };
+}
+
+/** The connections of a batch are counted together. They appear in its first move, so that a sum is right. */
+function withoutCounts(result: HandOverResult): HandOverResult {
+  if (result.outcome === 'done') return { ...result, left: result.left && 0, lost: 0 };
+  return result.outcome === 'refused' ? { ...result, lost: 0 } : result;
 }

@@ -11,8 +11,10 @@ import { formatClients } from '../../cluster/drain/drain-messages.ts';
 import { findDrainObjections, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';
 import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
+import { listParts, selectNextInstances } from '../../cluster/failover/batch-moves.ts';
 import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
-import { type FailoverMove, planFailover } from '../../cluster/failover/failover-plan.ts';
+import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
+import { planFailover } from '../../cluster/failover/failover-plan.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { HostError } from '../../cluster/host-failure.ts';
 import { acquireLock } from '../../cluster/lock.ts';
@@ -187,11 +189,11 @@ async function handOverAll(
     !context.stopping();
     views = await pollDirectors(polledDirectors)
   ) {
-    const role = request.back ? request.instance : findNextInstance(views, director, request.instance);
-    const { instance, to, back, force } = { ...request, instance: role ?? null };
-    const [move] = role === undefined ? [] : planFailover(config, views, { instance, to, back, force }).moves;
+    const { to, back, force } = request;
+    const instance = back ? request.instance : listNextInstances(views, director, request.instance);
+    const [move] = instance?.length === 0 ? [] : planFailover(config, views, { instance, to, back, force }).moves;
     if (move === undefined) break;
-    done.push(`${move.instances.join(' and ')}: ${move.from} → ${move.to}`);
+    done.push(...listParts(move).map(({ instances }) => `${instances.join(' and ')}: ${move.from} → ${move.to}`));
     if (request.check) break;
     const problem = await withVerification(access, views, move, force, () =>
       handOverRole(context, config, polledDirectors, move, request.waitMs),
@@ -249,12 +251,11 @@ async function handOverRole(
   return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
 }
 
-/**
- * Returns the next VRRP instance whose MASTER role must be moved away from the director, or undefined if none is left.
- */
-function findNextInstance(views: readonly DirectorView[], director: string, wanted: string | null): string | undefined {
+/** Returns the VRRP instances whose MASTER role must be moved away from the director next. */
+function listNextInstances(views: readonly DirectorView[], director: string, wanted: string | null): readonly string[] {
   const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
-  return instances.find(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted))?.name;
+  const masters = instances.filter(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted));
+  return selectNextInstances(masters.map(({ name }) => name));
 }
 
 const HEALTH_POLL_INTERVAL_MS = 2_000;

@@ -6,7 +6,7 @@ import {
   type HandOverResult,
   handOver,
 } from '../../../../src/controller/cluster/failover/failover.ts';
-import type { FailoverMove } from '../../../../src/controller/cluster/failover/failover-plan.ts';
+import type { FailoverMove } from '../../../../src/controller/cluster/failover/failover-move.ts';
 import { HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { EstablishedConnections } from '../../../../src/controller/host/facts/established-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';

@@ -1,0 +1,26 @@
+/** The unit of a planned failover. */
+import type { Endpoint } from '../../host/facts/established-connections.ts';
+
+/** VRRP instances that move together. */
+export interface FailoverMove {
+  /** The names of the instances: one name, all members of a sync group, or those of all `parts`. */
+  readonly instances: readonly string[];
+  readonly from: string;
+  readonly to: string;
+  /** The other directors, which must be prevented from becoming MASTER during the move. */
+  readonly others: readonly string[];
+  /**
+   * The VIPs and ports of the affected DR and TUN services. After the hand-over, the new MASTER may receive packets of
+   * a connection that IPVS has not synced to it yet. It forwards those packets to the old MASTER.
+   */
+  readonly relayed: readonly Endpoint[];
+  /**
+   * The VIPs and ports of the affected NAT services and services on an external mark. Their connections survive the
+   * hand-over only if IPVS has synced them to the new MASTER. Services with source NAT are in neither list.
+   */
+  readonly translated: readonly Endpoint[];
+  /** One message for each kind of connection that the hand-over cannot keep or cannot count. */
+  readonly caveats?: readonly string[];
+  /** Set for a batch (batch-moves.ts): the move of each instance or sync group in it. */
+  readonly parts?: readonly FailoverMove[];
+}
