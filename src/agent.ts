@@ -4,6 +4,7 @@
  * SIGINT, but IPVS keeps forwarding traffic. `node agent.mjs ctl …` sends a command to a running agent.
  */
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
 import { runCtl } from './agent/api/ctl-command.ts';
 import { listSystemConnections } from './agent/kernel/connection-table.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
@@ -43,6 +44,8 @@ async function serve(): Promise<void> {
     );
     process.exit(1);
   });
+  // V8 lets the heap grow to four times its live size between collections, which is too much with a large table.
+  setFlagsFromString('--heap-growing-percent=20');
   const rawio = loadRawio();
   const stop = await runAgent(
     {

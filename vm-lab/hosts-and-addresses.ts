@@ -77,8 +77,8 @@ export function getMacAddress(host: Host, network: Network): string {
  * Returns the memory size of a lab VM in MiB. Directors get more memory, because they run the agent (a supervisor
  * process and a VRRP process). The host computer allocates only the pages that the VM actually uses.
  */
-export function getMemoryMib(machine: Machine): number {
-  return isDirector(machine) ? 384 : 256;
+export function getMemoryMib(machine: Machine, directorMemoryMib = 384): number {
+  return isDirector(machine) ? directorMemoryMib : 256;
 }
 
 export function isDirector(machine: Machine): boolean {

@@ -13,6 +13,8 @@ export interface LabSettings {
   readonly selinux: boolean;
   /** Whether QEMU may use KVM. Without it, or without access to /dev/kvm, QEMU emulates the processor. */
   readonly kvm: boolean;
+  /** The memory of each director, for tests of large clusters. Only User-Mode Linux uses it. */
+  readonly directorMemoryMib?: number;
 }
 
 export const DEFAULT_SETTINGS: LabSettings = { backend: 'uml', profile: 'default', selinux: false, kvm: true };
@@ -32,5 +34,6 @@ export function describeMismatch(running: LabSettings, requested: LabSettings): 
   if (running.backend !== requested.backend) return `the backend ${running.backend}, not ${requested.backend}`;
   if (running.profile !== requested.profile) return `the profile ${running.profile}, not ${requested.profile}`;
   if (running.selinux !== requested.selinux) return `SELinux ${running.selinux ? 'enforcing' : 'disabled'}`;
+  if (running.directorMemoryMib !== requested.directorMemoryMib) return 'another memory size';
   return null;
 }

@@ -6,6 +6,7 @@ import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './h
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
 import { getMachineVeth } from './network.ts';
 import { chooseProcessor } from './processor-affinity.ts';
+import type { LabState } from './running-lab-state-file.ts';
 
 /** The argument by which a machine's processes are recognized. */
 export function getUmlMarker(machine: Machine): string {
@@ -16,7 +17,7 @@ export function getUmlMarker(machine: Machine): string {
 export async function prepareUml(
   paths: LabPaths,
   machine: Machine,
-  image: string,
+  { image, directorMemoryMib }: LabState,
   commonKernelArgs: readonly string[],
 ): Promise<string[]> {
   const folder = getMachineDir(paths, machine);
@@ -25,7 +26,7 @@ export async function prepareUml(
   const kernelArgs = [
     getUmlMarker(machine),
     'uml_dir=/run/uml/',
-    `mem=${getMemoryMib(machine)}M`,
+    `mem=${getMemoryMib(machine, directorMemoryMib)}M`,
     `ubd0=${join(folder, 'disk')},${image}`,
     `ubd1r=${join(folder, 'seed.tar')}`,
     'root=/dev/ubda',

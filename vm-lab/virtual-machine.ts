@@ -34,7 +34,7 @@ export async function powerOn(lab: Lab, machine: Machine): Promise<void> {
   ];
   const program = await (backend === 'qemu'
     ? prepareQemu(folder, machine, lab, kernelArgs)
-    : prepareUml(paths, machine, image, kernelArgs));
+    : prepareUml(paths, machine, lab, kernelArgs));
   const script = 'log=$1; shift; : >"$log"; setsid ip netns exec fabric "$@" </dev/null >>"$log" 2>&1 &';
   const command = ['sh', '-c', script, 'sh', getConsoleLogPath(paths, machine), ...program];
   await runInLab(namespace, command, { cwd: folder, env: { TMPDIR: '/run', HOME: '/run' } });

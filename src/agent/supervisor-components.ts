@@ -180,6 +180,10 @@ export class Components {
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
       withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
       setRescheduling: createRescheduleSwitch(this.temporarySysctls),
+      getSyncLoad: () => ({
+        table: this.ipvsController.view.entries,
+        peersAcceptLarge: this.holdManager.peerSync.areAllPeersRecent,
+      }),
       policy: this.#buildPolicyHooks(options),
       onHealthChange: () => {
         this.trackers.scheduleUpdate();
@@ -224,10 +228,8 @@ export class Components {
   #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
     return {
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
-      onEvent: ({ level, code, message, service }) =>
-        journal.log(level, code, message, {
-          service: service.name,
-        }),
+      onEvent: ({ level, code, message, service }) => journal.record(level, code, message, { service: service.name }),
+      onSummary: ({ level, code, message, service }) => journal.print(level, code, message, { service: service.name }),
       onEvaluated: (service, members, health) => {
         this.servedListeners.record(service, members);
         this.notifications.services.onEvaluated(service, members, health);

@@ -91,19 +91,17 @@ export class Supervisor {
   }
 
   /**
-   * Activates a new configuration, and rolls back if that fails.
+   * Activates a configuration, and rolls back if that fails.
+   * @param options - `allowsOlder` accepts an earlier configuration again, with its old generation
    * @throws HttpError
    */
-  install(next: StoredConfig): Promise<void> {
-    return this.#components.activeConfig.install(next);
+  install(next: StoredConfig, options?: { readonly allowsOlder: boolean }): Promise<void> {
+    return this.#components.activeConfig.install(next, options);
   }
 
-  /**
-   * Activates an earlier configuration again, with its old generation.
-   * @throws HttpError
-   */
-  restore(previous: StoredConfig): Promise<void> {
-    return this.#components.activeConfig.install(previous, { allowsOlder: true });
+  /** The active configuration with the values of all directors, or null. */
+  get saved(): StoredConfig | null {
+    return this.#components.activeConfig.saved;
   }
 
   /**

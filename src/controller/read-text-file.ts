@@ -1,10 +1,10 @@
 /** Reads the text files that users give to lvsctl, so that all of them get the same size limit and encodings. */
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { formatByteLimit, INPUT_LIMITS } from '../model/config/input-limits.ts';
 import type { TextSyntax } from '../model/config/text/comments.ts';
 import { decodeText } from '../model/config/text/decode-text.ts';
 import type { Position } from '../model/config/validation-problem.ts';
+import { formatByteLimit, INPUT_LIMITS } from '../model/input-limits.ts';
 
 /** A file that exists but is refused. The message gives the cause and the fix, but not the name of the file. */
 export class TextFileError extends Error {

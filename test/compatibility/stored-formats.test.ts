@@ -21,9 +21,9 @@ import { openClockOffsetStore } from '../../src/agent/vrrp/process/hmac-clock-of
 import { getDrainOwnership } from '../../src/controller/cluster/drain/maintenance-drains.ts';
 import { inspectLock } from '../../src/controller/cluster/lock.ts';
 import { POLL_SCRIPT, parseCommandStatus } from '../../src/controller/cluster/maintenance/detached-command.ts';
-import { parseRunningConfig } from '../../src/controller/cluster/plan/plan-single-service.ts';
 import { parseSavedPlan } from '../../src/controller/cluster/plan/saved-plan.ts';
 import { findLastFailedHosts } from '../../src/controller/cluster/run-history.ts';
+import { getIntactConfig, parseConfigFile } from '../../src/controller/cluster/running-config.ts';
 import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
 import { readPreferences } from '../../src/controller/commands/top/preferences-file.ts';
 import { HEADER_MARK, RECORD_MARK } from '../../src/controller/host/desired/managed-file.ts';
@@ -85,7 +85,7 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
 
   it('config.json, as lvsctl reads it for --service and for undoing a change', () => {
     const name = 'director/state/config.json';
-    expect(parseRunningConfig(readFixture(name), sha256Hex)).toEqual(readStored('config.json').config);
+    expect(getIntactConfig(parseConfigFile(readFixture(name)), sha256Hex)).toEqual(readStored('config.json').config);
   });
 
   it('overrides.json and removals.json', () => {

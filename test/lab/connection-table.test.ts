@@ -11,7 +11,7 @@ import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
-const WARNING = /the IPVS connection table has 2\^12 buckets, but the topology sets 2\^14/;
+const WARNING = /the IPVS connection table has 2\^1[28] buckets, but the topology sets 2\^14/;
 let folder = '';
 let path = '';
 
@@ -36,7 +36,7 @@ describe('the connection table in the lab', () => {
     expect(text).toContain('Nothing to change');
     expect(text).toMatch(new RegExp(`lb1.*${WARNING.source}`));
     expect(text).toMatch(new RegExp(`lb2.*${WARNING.source}`));
-    expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toContain('(size=4096)');
+    expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toMatch(/\(size=(4096|262144)\)/);
   });
 
   it('has the configured size after a reboot', async () => {
@@ -46,8 +46,8 @@ describe('the connection table in the lab', () => {
     expect(await sh(lab(), 'lb2', 'ipvsadm -Ln | head -1')).toContain('(size=16384)');
   });
 
-  it("returns to the kernel's default when the setting is removed", async () => {
+  it('returns to the default when the setting is removed', async () => {
     await apply(lab(), 'dr');
-    expect(await sh(lab(), 'lb2', 'ls /etc/modprobe.d/lvsctl.conf 2>&1 || :')).toContain('No such file');
+    expect(await sh(lab(), 'lb2', 'cat /etc/modprobe.d/lvsctl.conf')).toContain('conn_tab_bits=18');
   });
 });

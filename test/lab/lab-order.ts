@@ -10,6 +10,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['maintain'],
   ['trust'],
   ['many-instances'],
+  ['many-services'],
+  ['many-connections'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],

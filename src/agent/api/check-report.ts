@@ -45,11 +45,11 @@ export class CheckReport {
 }
 
 function buildRows({ destinations, probes }: ProbePlan): Row[] {
+  const descriptions = new Map([...probes].map(([key, spec]) => [key, describeProbe(spec)]));
   return destinations.flatMap(({ probes: keys, ...destination }) =>
     keys.flatMap((key): Row[] => {
-      const spec = probes.get(key);
-      if (spec === undefined) return [];
-      return [{ key, identity: { ...destination, check: describeProbe(spec) }, state: undefined }];
+      const check = descriptions.get(key);
+      return check === undefined ? [] : [{ key, identity: { ...destination, check }, state: undefined }];
     }),
   );
 }
@@ -76,8 +76,12 @@ function buildCheckState(
     (before.weight ?? null) === weight &&
     before.certificateUntil === certificateUntil;
   if (isSame) return before;
-  const weightField = weight === null ? {} : { weight };
-  const flapping = isFlapping ? { flapping: { falls, rise: computeDampedRise(spec.timing, falls) } } : {};
-  const certificate = certificateUntil === undefined ? {} : { certificateUntil };
-  return { ...identity, verdict, since, ranAt, lastError, latencyMs, ...weightField, ...certificate, ...flapping };
+  // Plain assignments are several times faster than spreads, and a shared check rebuilds thousands of rows.
+  const { service, realserver, port, check } = identity;
+  const state: CheckState = { service, realserver, check, verdict, since, ranAt, lastError, latencyMs };
+  if (port !== undefined) state.port = port;
+  if (weight !== null) state.weight = weight;
+  if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
+  if (isFlapping) state.flapping = { falls, rise: computeDampedRise(spec.timing, falls) };
+  return state;
 }

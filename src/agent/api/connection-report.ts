@@ -2,10 +2,10 @@
  * Summarises the kernel's IPVS connection table by client (/proc/net/ip_vs_conn, ip_vs_conn.c). Only a limited number
  * of entries is read.
  */
-import { open } from 'node:fs/promises';
 import { formatEndpoint } from '../../model/address.ts';
 import { parseKernelAddress } from '../../model/ipvs-connection.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
+import { readConnectionTable } from '../kernel/connection-table.ts';
 
 /**
  * The maximum number of connection entries to read. Reading more would keep the supervisor busy long enough to delay
@@ -13,8 +13,8 @@ import type { ConnectionGroup, ConnectionReport } from '../../model/status/conne
  */
 const MAX_ENTRIES = 100_000;
 const MAX_GROUPS = 200;
-
-export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
+/** The entries are listed in hash order, so those that are read in this time are a random sample. */
+const MAX_READ_MS = 2_000;
 
 /**
  * Reads the kernel's connection table from `path` and summarises it by client. The report is empty if the file is
@@ -28,37 +28,29 @@ export async function reportConnections(
 ): Promise<ConnectionReport> {
   const groups = new Map<string, { count: number; states: Record<string, number> }>();
   const states: Record<string, number> = {};
-  let read = 0;
-  let isWhole = true;
-  const file = await open(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
-  for await (const line of file?.readLines() ?? []) {
-    const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
-    if (protocol === 'Pro' || state === '') continue;
-    if (read >= maxEntries) {
-      isWhole = false;
-      break;
-    }
-    read += 1;
-    const key = `${protocol} ${client} ${listener} ${port} ${realserver} ${realPort}`;
+  const { found, isWhole } = await readConnectionTable(path, parseLine, { maxMs: MAX_READ_MS, maxItems: maxEntries });
+  for (const { key, state } of found) {
     const group = groups.get(key) ?? { count: 0, states: {} };
     groups.set(key, group);
     group.count += 1;
     group.states[state] = (group.states[state] ?? 0) + 1;
     states[state] = (states[state] ?? 0) + 1;
   }
-  await file?.close().catch(() => undefined);
   const busiest = [...groups].toSorted(([, a], [, b]) => b.count - a.count).slice(0, MAX_GROUPS);
   return {
     schema: 1,
     at: atMs,
-    read,
+    read: found.length,
     isWhole,
     states,
     groups: busiest.map(([key, group]) => toConnectionGroup(key, group)),
   };
+}
+
+function parseLine(line: string): { readonly key: string; readonly state: string } | undefined {
+  const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
+  const key = [protocol, client, listener, port, realserver, realPort].join(' ');
+  return protocol === 'Pro' || state === '' ? undefined : { key, state };
 }
 
 function toConnectionGroup(

@@ -5,6 +5,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { DestinationState, ServiceState } from '../../model/status/agent-state.ts';
 import { areSameRates } from '../../model/status/traffic-rates.ts';
 import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
@@ -21,6 +22,7 @@ import {
 
 /** The last reported state of a service and the inputs that it was built from. */
 interface CachedService {
+  readonly entry: ServiceEntry;
   readonly desired: DesiredService | undefined;
   /** The service's destinations, in the order in which the kernel lists them. */
   readonly kernelDestinations: readonly DestinationEntry[];
@@ -34,8 +36,7 @@ interface CachedService {
 export class TableReport {
   #config: Config | null = null;
   #cache = new Map<string, CachedService>();
-  /** Realserver names, keyed by service and then by address. */
-  #realservers = new Map<string, ReadonlyMap<string, string>>();
+  #services = new Map<string, ServiceConfig>();
   #listenersByMark = new Map<number | null, NonNullable<ServiceState['listen']>>();
 
   /**
@@ -56,14 +57,12 @@ export class TableReport {
   }
 
   #setConfig(config: Config | null): void {
+    // Names and marks come from the configuration of a service, so only an unchanged service keeps its entry.
+    const known = new Set(this.#config?.services);
+    const unchanged = new Set(config?.services.flatMap((service) => (known.has(service) ? service.name : [])));
+    for (const [key, { desired }] of this.#cache) if (!unchanged.has(desired?.name ?? '')) this.#cache.delete(key);
     this.#config = config;
-    this.#cache.clear();
-    this.#realservers = new Map(
-      config?.services.map(({ name, realservers }) => [
-        name,
-        new Map(realservers.map((realserver) => [realserver.address, realserver.name])),
-      ]),
-    );
+    this.#services = new Map(config?.services.map((service) => [service.name, service]));
     const marking = config?.services.filter(({ mark, externalMark }) => mark !== null && externalMark === undefined);
     this.#listenersByMark = new Map(marking?.map(({ mark, listen }) => [mark, [...listen]]));
   }
@@ -73,6 +72,7 @@ export class TableReport {
     desired: DesiredService | undefined,
     before: CachedService | undefined,
   ): CachedService {
+    if (before?.entry === entry && before.desired === desired) return before;
     const isSame = before !== undefined && hasSameLayout(before, entry, desired);
     const { order, names } = isSame ? before : this.#computeLayout(entry, desired);
     const destinations: DestinationState[] = [];
@@ -86,7 +86,7 @@ export class TableReport {
     const listen = this.#listenersByMark.get(own.mark);
     const fields = { name: desired?.name ?? null, ...own, ...(listen === undefined ? {} : { listen }) };
     const state = reuseIfUnchanged(before?.state, fields, destinations) ?? { ...fields, destinations };
-    return { desired, kernelDestinations: entry.destinations, order, names, state };
+    return { entry, desired, kernelDestinations: entry.destinations, order, names, state };
   }
 
   /**
@@ -97,7 +97,8 @@ export class TableReport {
     { destinations }: ServiceEntry,
     desired: DesiredService | undefined,
   ): Pick<CachedService, 'order' | 'names'> {
-    const names = desired === undefined ? undefined : this.#realservers.get(desired.name);
+    const service = desired && this.#services.get(desired.name);
+    const names = service && new Map(service.realservers.map(({ address, name }) => [address, name]));
     const positions = new Map(desired?.destinations.map((destination, index) => [destinationKey(destination), index]));
     const ranks = destinations.map(({ destination }) => positions.get(destinationKey(destination)) ?? positions.size);
     return {

@@ -2,25 +2,25 @@
 
 import * as z from 'zod/mini';
 import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../model/config/field-schemas.ts';
+import { INPUT_LIMITS } from '../../model/input-limits.ts';
+import { compactState } from '../../model/status/compact-state.ts';
 import { formatMetrics } from '../../model/status/metrics.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
-import { storedConfigSchema } from '../config/config-schema.ts';
+import { parseConfigRequest } from '../config/config-changes.ts';
 import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/takeover-hold-schema.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
+import { CONNECTION_TABLE } from '../kernel/connection-table.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { validate } from '../runtime/json-validator.ts';
 import type { Supervisor } from '../supervisor.ts';
 import { addBlocks, removeBlocks } from './block-routes.ts';
-import { CONNECTION_TABLE, reportConnections } from './connection-report.ts';
+import { reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './cpu-and-memory-usage.ts';
 import { STREAM_INTERVAL_MS } from './state-stream.ts';
 
-/**
- * Size limits for request bodies. A configuration with 1,000 services, each with 10 checked realservers, is about 15
- * MB.
- */
-export const MAX_BODY_BYTES = { put: 67_108_864, post: 262_144 } as const;
+/** Size limits for request bodies. A PUT has a configuration and a few more fields. */
+export const MAX_BODY_BYTES = { put: INPUT_LIMITS.agentConfigBytes, post: 262_144 } as const;
 
 export interface ApiContext {
   readonly supervisor: Supervisor;
@@ -47,7 +47,7 @@ export type ApiResponse =
 type Handler = (agent: ApiContext, request: ApiRequest) => Promise<ApiResponse> | ApiResponse;
 
 const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
-  '/v1/state': { GET: ({ supervisor }) => ({ json: supervisor.state() }) },
+  '/v1/state': { GET: getState },
   '/v1/state/stream': { GET: getStateStream },
   '/v1/connections': {
     GET: async ({ wall }) => ({ json: await reportConnections(CONNECTION_TABLE, wall()) }),
@@ -56,8 +56,8 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/metrics': {
     GET: ({ supervisor }) => ({ text: formatMetrics(supervisor.state(), readProcessUsage()), type: EXPOSITION_TYPE }),
   },
-  '/v1/config': { PUT: putConfig },
-  '/v1/config/restore': { PUT: restoreConfig },
+  '/v1/config': { PUT: putConfig(false) },
+  '/v1/config/restore': { PUT: putConfig(true) },
   '/v1/alerts/test': { POST: async ({ supervisor }) => ({ json: await supervisor.testAlerts() }) },
   '/v1/checks/run': { POST: ({ supervisor }) => ({ json: { started: supervisor.runNewChecks() } }) },
   '/v1/drain': { POST: drain },
@@ -92,6 +92,11 @@ export async function routeRequest(agent: ApiContext, request: ApiRequest): Prom
   return handler(agent, request);
 }
 
+function getState({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse {
+  const state = supervisor.state();
+  return { json: url.searchParams.get('form') === 'compact' ? compactState(state) : state };
+}
+
 function getStateStream({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse {
   const { min, max } = STREAM_INTERVAL_MS;
   const everyMs = validate(
@@ -115,16 +120,13 @@ function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
   };
 }
 
-async function putConfig({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const stored = validate(storedConfigSchema, body, 'config');
-  await supervisor.install(stored);
-  return { json: { generation: stored.generation, hash: stored.hash } };
-}
-
-async function restoreConfig({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
-  const stored = validate(storedConfigSchema, body, 'config');
-  await supervisor.restore(stored);
-  return { json: { generation: stored.generation, hash: stored.hash } };
+/** @param allowsOlder - accepts a generation below the active one */
+function putConfig(allowsOlder: boolean): Handler {
+  return async ({ supervisor }, { body }) => {
+    const stored = parseConfigRequest(body, supervisor.saved);
+    await supervisor.install(stored, { allowsOlder });
+    return { json: { generation: stored.generation, hash: stored.hash } };
+  };
 }
 
 const namesSchema = nonEmptyList(nameSchema);
@@ -208,6 +210,7 @@ async function undrain({ supervisor }: ApiContext, { body }: ApiRequest): Promis
 const probeSchema = z.object({
   services: z.optional(z.array(nameSchema)),
   realservers: z.optional(z.array(nameSchema)),
+  paths: z.optional(z.array(z.tuple([nameSchema, z.array(nameSchema)]))),
 });
 
 async function probePaths({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {

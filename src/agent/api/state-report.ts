@@ -60,6 +60,7 @@ export interface StateInputs {
 export function buildAgentState(inputs: StateInputs): AgentState {
   const { at, release, version, startedAt, config } = inputs.metadata;
   const instances = (inputs.vrrp.report?.instances ?? []).map((instance) => buildInstanceState(instance, inputs));
+  const withCertificate = inputs.checks.filter(({ certificateUntil }) => certificateUntil !== undefined);
   return {
     schema: 1,
     cluster: inputs.config?.cluster ?? '',
@@ -98,8 +99,8 @@ export function buildAgentState(inputs: StateInputs): AgentState {
       ...formatHmacAlarms(instances, at),
       ...inputs.policies.flatMap(formatPolicyAlarms),
       ...formatDegradedServiceAlarms(inputs.checks.filter(({ realserver }) => realserver !== SORRY_SERVER_NAME)),
-      ...new Set(inputs.checks.flatMap(formatFlappingAlarm)),
-      ...new Set(inputs.checks.flatMap((check) => formatCertificateAlarm(check, at))),
+      ...new Set(inputs.checks.filter(({ flapping }) => flapping).flatMap(formatFlappingAlarm)),
+      ...new Set(withCertificate.flatMap((check) => formatCertificateAlarm(check, at))),
       ...new Set(instances.flatMap(getInstanceAlarms)),
     ],
   };

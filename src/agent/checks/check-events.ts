@@ -3,6 +3,7 @@
  * change, and why.
  */
 
+import { shortenNameList } from '../../model/repeated-lines.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { computeDampedRise } from './health/flap-damping.ts';
@@ -27,7 +28,7 @@ export class CheckEvents {
     const outcome = isDown ? `failed: ${lastError}` : 'passed';
     const rise = computeDampedRise(spec.timing, falls);
     const flaps = isDown && falls > 1 ? `; it is flapping and must pass ${rise} checks in a row to come back up` : '';
-    const message = `${realserver} is ${verdict} for ${service}: check ${describeProbe(spec)} ${outcome}${flaps}`;
+    const message = `${realserver} is ${verdict} for ${shortenNameList(service)}: check ${describeProbe(spec)} ${outcome}${flaps}`;
     this.#journal.log(
       isDown ? 'warning' : 'notice',
       isDown ? 'check.realserver_down' : 'check.realserver_up',
@@ -45,7 +46,7 @@ export class CheckEvents {
     if (verdict !== 'up') return null;
     const { realserver, service } = this.#formatUsers(spec);
     const weightText = weight === null ? 'its configured weight' : `weight ${weight}`;
-    const message = `${realserver} now has ${weightText} in ${service}, as reported by check ${describeProbe(spec)}`;
+    const message = `${realserver} now has ${weightText} in ${shortenNameList(service)}, as reported by check ${describeProbe(spec)}`;
     this.#journal.log('info', 'check.weight_changed', message, { realserver, service });
     return `${realserver} now has ${weightText}`;
   }

@@ -53,6 +53,9 @@ const MAX_PARALLEL_PROBES = 128;
 /** The time limit for all probes of one request. */
 const TIME_LIMIT_MS = 20_000;
 const TOO_LATE = `the probes took longer than ${TIME_LIMIT_MS / 1_000} s in total`;
+/** The time limit for the probes that are repeated on their own. */
+const REPEAT_LIMIT_MS = 20_000;
+const NOT_REPEATED = 'the probe timed out among many others, and no time was left to repeat it on its own';
 const ACCEPT_LOCAL = 'net.ipv4.conf.all.accept_local';
 
 export class PathProber {
@@ -73,16 +76,15 @@ export class PathProber {
     const specs = planned.flatMap((probe) => (down.has(probe) || 'skipReason' in probe.spec ? [] : [probe.spec]));
     const timeLimit = new AbortController();
     const slots = createSemaphore(MAX_PARALLEL_PROBES);
-    const runAll = (paths: PathReservations): Promise<PathProbeResult[]> =>
-      Promise.all(
-        planned.map(async (probe) => {
-          if (down.has(probe)) return toResult(probe, { outcome: 'unhealthy', detail: 'it is marked as down' });
-          return toResult(
-            probe,
-            await slots.run(() => this.#judge(probe, { stored, paths, signal: timeLimit.signal })),
-          );
-        }),
-      );
+    const runAll = async (paths: PathReservations): Promise<PathProbeResult[]> => {
+      const run = { stored, paths, signal: timeLimit.signal };
+      const verdicts = new Map<PlannedPathProbe, Verdict>();
+      for (const probe of down) verdicts.set(probe, { outcome: 'unhealthy', detail: 'it is marked as down' });
+      const sent = planned.filter((probe) => !down.has(probe));
+      await Promise.all(sent.map((probe) => slots.run(async () => verdicts.set(probe, await this.#judge(probe, run)))));
+      await this.#repeatTimeouts(verdicts, run);
+      return planned.map((probe) => toResult(probe, verdicts.get(probe) ?? skip(TOO_LATE)));
+    };
     const cancelTimer = clock.setTimer(clock.now() + TIME_LIMIT_MS, () => timeLimit.abort());
     try {
       return await this.#mutex.run(() =>
@@ -120,7 +122,9 @@ export class PathProber {
     let verdict = await this.#attempt(spec, run);
     let directError: Promise<string | undefined> | undefined;
     const isSilent = (): boolean => mayStaySilent && verdict.outcome === 'timeout';
-    for (let attempt = 2; attempt <= ATTEMPTS && verdict.outcome !== 'passed' && !isSilent(); attempt++) {
+    // After timeouts, the last attempt is made on its own.
+    const countAttempts = (): number => (verdict.outcome === 'timeout' ? ATTEMPTS - 1 : ATTEMPTS);
+    for (let attempt = 2; attempt <= countAttempts() && verdict.outcome !== 'passed' && !isSilent(); attempt++) {
       if (run.signal.aborted) return skip(TOO_LATE);
       await this.#sleep(RETRY_DELAY_MS);
       if (attempt === ATTEMPTS && verdict.outcome !== 'skipped') directError = this.#findDirectError(probe, run);
@@ -140,6 +144,30 @@ export class PathProber {
     if (isAnsweredFromIpv4Vip(spec) && this.#options.sysctls.read(ACCEPT_LOCAL) !== '1')
       return skip(`the agent cannot set ${ACCEPT_LOCAL}, which it needs to receive the answer`);
     return verdict;
+  }
+
+  /**
+   * Repeats the probes that timed out, one at a time, because many probes at once can overload a working path. For a
+   * realserver that has answered no probe for a VIP, one more timeout stands for all its paths on that VIP.
+   */
+  async #repeatTimeouts(verdicts: Map<PlannedPathProbe, Verdict>, run: Run): Promise<void> {
+    const { clock } = this.#options;
+    const timeLimit = new AbortController();
+    const cancelTimer = clock.setTimer(clock.now() + REPEAT_LIMIT_MS, () => timeLimit.abort());
+    const byTarget = Map.groupBy(
+      verdicts.keys(),
+      ({ destination, listener }) => `${destination.address} ${listener.address}`,
+    );
+    for (const probes of byTarget.values()) {
+      const hasAnswered = (): boolean => probes.some((probe) => verdicts.get(probe)?.outcome === 'passed');
+      for (const probe of probes) {
+        if (verdicts.get(probe)?.outcome !== 'timeout' || 'skipReason' in probe.spec) continue;
+        const verdict = await this.#attempt(probe.spec, { ...run, signal: timeLimit.signal });
+        if (verdict.outcome !== 'passed' && !hasAnswered()) break;
+        verdicts.set(probe, verdict.outcome === 'skipped' ? skip(NOT_REPEATED) : verdict);
+      }
+    }
+    cancelTimer();
   }
 
   async #attempt(spec: ProbeSpec, { paths, signal }: Run): Promise<Verdict> {

@@ -10,7 +10,7 @@ import { listRealserversOfSorryHost } from '../ipvs/table/sorry-server.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
-import { type ProbePlan, SORRY_SERVER_NAME } from './health/probes-from-config.ts';
+import { type CheckedDestination, type ProbePlan, SORRY_SERVER_NAME } from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-health.ts';
 import type { Prober } from './prober.ts';
 
@@ -52,11 +52,13 @@ interface OverrideIndex {
 export class RealserverStateCache {
   readonly #options: RealserverStateCacheOptions;
   #plan: ProbePlan | undefined;
-  #probes: ReadonlyMap<string, readonly string[]> = new Map();
+  #destinations: ReadonlyMap<string, readonly CheckedDestination[]> = new Map();
+  /** The probe keys by service and destination label. A service is added when it is first needed. */
+  readonly #probes = new Map<string, ReadonlyMap<string, readonly string[]>>();
   #overrideIndex: OverrideIndex = { list: [], byRealserver: new Map(), fromMs: 0, untilMs: 0 };
   /** The time of the last call to {@link refreshOverrides}, in epoch ms. */
   #wallMs = 0;
-  #cache = new Map<ServiceConfig, CachedSnapshot>();
+  #cache = new WeakMap<ServiceConfig, CachedSnapshot>();
 
   constructor(options: RealserverStateCacheOptions) {
     this.#options = options;
@@ -67,15 +69,14 @@ export class RealserverStateCache {
     const { plan } = this.#options.prober;
     if (plan !== this.#plan) {
       this.#plan = plan;
-      this.#probes = new Map(
-        plan.destinations.map((destination) => [
-          `${destination.service}\n${formatDestinationLabel(destination)}`,
-          destination.probes,
-        ]),
-      );
-      this.#cache = new Map();
+      this.#destinations = Map.groupBy(plan.destinations, (destination) => destination.service);
+      this.#probes.clear();
     }
-    return this.#probes.get(`${service}\n${realserver}`) ?? [];
+    const own =
+      this.#probes.get(service) ??
+      new Map(this.#destinations.get(service)?.map((item) => [formatDestinationLabel(item), item.probes]));
+    this.#probes.set(service, own);
+    return own.get(realserver) ?? [];
   }
 
   /** A sorry server on a drained realserver counts as down, because that host must get no new connections. */
@@ -94,8 +95,8 @@ export class RealserverStateCache {
   /** Returns the current states of the service's realservers. Call {@link refreshOverrides} first. */
   getSnapshot(service: ServiceConfig): MemberSnapshot {
     const { prober } = this.#options;
-    const isSamePlan = prober.plan === this.#plan;
-    const cached = isSamePlan ? this.#cache.get(service) : undefined;
+    // The probes of a service follow from its configuration, so a new plan leaves its entry valid.
+    const cached = this.#cache.get(service);
     if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key))))
       return cached.snapshot;
     const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
@@ -152,7 +153,7 @@ export class RealserverStateCache {
       fromMs: Math.max(Number.NEGATIVE_INFINITY, ...starts),
       untilMs: Math.min(Number.POSITIVE_INFINITY, ...ends),
     };
-    this.#cache = new Map();
+    this.#cache = new WeakMap();
   }
 }
 

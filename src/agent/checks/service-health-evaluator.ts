@@ -14,7 +14,7 @@ import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
 import { evaluateReachability, type Reachability } from './health/realserver-reachability.ts';
 import { renameRealservers } from './health/renamed-health.ts';
-import { listServiceChanges, type ServiceChange } from './health/service-events.ts';
+import { listServiceChanges, type ServiceChange, summarizeServiceChanges } from './health/service-events.ts';
 import {
   createServiceHealth,
   isKeptByFailOpen,
@@ -39,6 +39,8 @@ export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
   readonly onEvent: (event: ServiceChange) => void;
+  /** Called with the same changes, but only once for those that many services have in common. */
+  readonly onSummary?: (event: ServiceChange) => void;
   /** Called after evaluating a service whose state may have changed. */
   readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth) => void;
 }
@@ -73,22 +75,30 @@ export class ServicePolicies {
    * of a new service is derived from the IPVS table.
    */
   configure(config: Config | null, kernel: readonly ServiceEntry[], renames = NO_RENAMES): void {
+    const hasRenames = renames.services.size + renames.realservers.size > 0;
     const before = new Map(
       [...this.#services].map(([name, { health }]) => [
         getNewName(renames.services, name),
-        renameRealservers(health, renames.realservers),
+        hasRenames ? renameRealservers(health, renames.realservers) : health,
       ]),
     );
     const nowMs = this.#options.clock.now();
-    const weights = indexKernelWeights(kernel);
+    let indexedWeights: ReturnType<typeof indexKernelWeights> | undefined;
+    const getWeights = () => {
+      indexedWeights ??= indexKernelWeights(kernel);
+      return indexedWeights;
+    };
     this.#services = new Map(
       (config?.services ?? []).map((service) => {
+        const record = this.#services.get(service.name);
+        if (record?.service === service && !hasRenames) return [service.name, record];
         const previousHealth = before.get(service.name);
         const notifiedQuorum = this.#options.getNotifiedQuorum(service.name);
         const health =
-          previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum));
+          previousHealth ??
+          createServiceHealth(nowMs, inferServiceHealth(service, getWeights(), nowMs, notifiedQuorum));
         const adopted = {
-          weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, weights),
+          weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, getWeights()),
           untilMs: nowMs + service.slowStartMs,
         };
         return [service.name, { service, rules: buildRules(service), health, adopted, snapshot: null, reported: null }];
@@ -100,6 +110,7 @@ export class ServicePolicies {
     const { clock, onEvent, onEvaluated } = this.#options;
     const nowMs = clock.now();
     this.#members.refreshOverrides();
+    const changes: ServiceChange[] = [];
     for (const record of this.#services.values()) {
       const { service, rules, adopted } = record;
       const snapshot = this.#members.getSnapshot(service);
@@ -112,9 +123,13 @@ export class ServicePolicies {
           ? resumeSlowStarts(record.health, service, adopted.weights, snapshot.members, nowMs)
           : record.health;
       record.health = updateServiceHealth(before, rules, snapshot.members, snapshot.sorry, nowMs);
-      for (const event of listServiceChanges(service, rules, before, record.health)) onEvent(event);
+      for (const event of listServiceChanges(service, rules, before, record.health)) {
+        changes.push(event);
+        onEvent(event);
+      }
       onEvaluated(service, snapshot.members, record.health);
     }
+    for (const event of summarizeServiceChanges(changes)) this.#options.onSummary?.(event);
   }
 
   /**

@@ -64,6 +64,9 @@ interface MarkedPath {
 /** How many times in a row a `via: vip` probe must be unable to run before the problem is reported. */
 const FAILURE_REPORT_THRESHOLD = 3;
 
+/** The source ports of this many listeners are remembered after their probes. A path verification can use thousands. */
+const MAX_UNUSED_LISTENERS = 256;
+
 export class ProbePaths implements PathReservations {
   readonly #options: ProbePathsOptions;
   /** Each probe path (the route through IPVS to one realserver) with its firewall mark, by path key. */
@@ -236,9 +239,11 @@ export class ProbePaths implements PathReservations {
       specs.filter(({ path }) => path !== undefined),
       toListenerKey,
     );
-    const listeners = new Set([...Object.keys(this.#leases.ports), ...wanted.keys()]);
+    // The listeners are stored in the order of their last use.
+    const unused = Object.keys(this.#leases.ports).filter((listener) => !wanted.has(listener));
+    const listeners = [...unused.slice(-MAX_UNUSED_LISTENERS), ...wanted.keys()];
     return Object.fromEntries(
-      [...listeners].map((listener): [string, Leases] => {
+      listeners.map((listener): [string, Leases] => {
         const names = (wanted.get(listener) ?? []).map((spec) => this.#getPortLeaseKey(spec));
         return [
           listener,

@@ -26,7 +26,6 @@ export interface ActiveConfigOptions {
 export class ActiveConfig {
   readonly #options: ActiveConfigOptions;
   readonly #store: ConfigStore;
-  /** The configuration as it is on disk, with the values of all directors. */
   #saved: StoredConfig | null = null;
   #stored: StoredConfig | null = null;
   #error: string | null = null;
@@ -40,6 +39,11 @@ export class ActiveConfig {
   /** The active configuration, with this director's own values. */
   get stored(): StoredConfig | null {
     return this.#stored;
+  }
+
+  /** The active configuration as it is on disk, with the values of all directors. */
+  get saved(): StoredConfig | null {
+    return this.#saved;
   }
 
   /** Why the most recent configuration is not active, or null if there is no such problem. */

@@ -2,6 +2,7 @@
  * Stores the active configuration (config.json), the VRRP process's part of it, and the last one known to work
  * (last-good.json).
  */
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
@@ -21,6 +22,7 @@ export class ConfigStore {
       journal,
       name: 'config',
       schema: storedConfigSchema,
+      serialize: serializeInParts,
       readFailedCode: 'config.load_failed',
       writeFailedCode: 'config.write_failed',
     } as const;
@@ -76,4 +78,22 @@ export class ConfigStore {
       this.#journal.log('warning', 'config.write_failed', `${message}: ${(error as Error).message}`);
     }
   }
+}
+
+/** Strings of this length stay in V8's young generation, whose memory is reused at once. */
+const PART_LENGTH = 65_536;
+
+/** Returns the same text as JSON.stringify, and a newline. */
+function* serializeInParts(stored: StoredConfig): Generator<string> {
+  const placeholder = randomUUID();
+  const outline = JSON.stringify({ ...stored, config: { ...stored.config, services: placeholder } });
+  const [head, tail] = outline.split(`"${placeholder}"`);
+  let part = `${head}[`;
+  for (const [index, service] of stored.config.services.entries()) {
+    part += `${index === 0 ? '' : ','}${JSON.stringify(service)}`;
+    if (part.length < PART_LENGTH) continue;
+    yield part;
+    part = '';
+  }
+  yield `${part}]${tail}\n`;
 }

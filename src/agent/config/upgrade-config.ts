@@ -22,10 +22,12 @@ const QUORUM_DEFAULTS: Omit<ServiceConfig['quorum'], 'weight'> = {
 };
 
 export function upgradeConfig(stored: StoredConfig): StoredConfig {
-  const services = stored.config.services.map((service) => ({
-    ...SERVICE_DEFAULTS,
-    ...service,
-    quorum: { ...QUORUM_DEFAULTS, ...service.quorum },
-  }));
-  return { ...stored, config: { ...stored.config, services } };
+  return { ...stored, config: { ...stored.config, services: stored.config.services.map(upgradeService) } };
+}
+
+/** A complete service stays the same object, because the agent's caches identify a service by its object. */
+function upgradeService(service: ServiceConfig): ServiceConfig {
+  const hasAll = (value: object, defaults: object): boolean => Object.keys(defaults).every((key) => key in value);
+  if (hasAll(service, SERVICE_DEFAULTS) && hasAll(service.quorum, QUORUM_DEFAULTS)) return service;
+  return { ...SERVICE_DEFAULTS, ...service, quorum: { ...QUORUM_DEFAULTS, ...service.quorum } };
 }

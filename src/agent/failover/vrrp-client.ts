@@ -18,6 +18,8 @@ const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
 const RECONNECT_DELAY_MS = 500;
 /** The VRRP process counts as dead after this long without a message. It normally sends a report every second. */
 const LIVENESS_TIMEOUT_MS = 3_000;
+/** The interval of a timer whose lateness shows how long the supervisor itself was too busy to read messages. */
+const PULSE_MS = 1_000;
 /**
  * How long to wait for the reply to a new configuration. The VRRP process normally replies within one iteration of its
  * event loop.
@@ -58,6 +60,8 @@ export class VrrpClient {
   #connectedMs = 0;
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
+  #nextPulseMs = Number.POSITIVE_INFINITY;
+  #cancelPulse: () => void = () => {};
   #isStopped = false;
   /** Resolves the call that is waiting for a `configured` reply. */
   #resolveConfigure: ((error: string | null) => void) | undefined;
@@ -70,10 +74,25 @@ export class VrrpClient {
 
   start(): void {
     this.#connect();
+    this.#pulse();
+  }
+
+  #pulse(): void {
+    const { clock } = this.#options;
+    const busyMs = Math.max(0, clock.now() - this.#nextPulseMs);
+    this.#lastReceivedMs = Math.min(clock.now(), this.#lastReceivedMs + busyMs);
+    this.#connectedMs = Math.min(clock.now(), this.#connectedMs + busyMs);
+    this.#nextPulseMs = clock.now() + PULSE_MS;
+    this.#cancelPulse = clock.setTimer(this.#nextPulseMs, () => this.#pulse());
+  }
+
+  /** The time without the supervisor's own delay, which must not count as silence of the VRRP process. */
+  get #listenedUntilMs(): number {
+    return Math.min(this.#options.clock.now(), this.#nextPulseMs);
   }
 
   get isAlive(): boolean {
-    return this.#isConnected && this.#options.clock.now() - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
+    return this.#isConnected && this.#listenedUntilMs - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
   /** The last report from the VRRP process. The report is kept after that process dies. */
@@ -140,13 +159,14 @@ export class VrrpClient {
 
   /** Drops the connection if the VRRP process has stopped sending messages. Call this periodically. */
   checkLiveness(): void {
-    const silentMs = this.#options.clock.now() - Math.max(this.#lastReceivedMs, this.#connectedMs);
+    const silentMs = this.#listenedUntilMs - Math.max(this.#lastReceivedMs, this.#connectedMs);
     if (this.#isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
     this.#reportLiveness();
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#cancelPulse();
     this.#cancelTimer();
     this.#socket?.destroy();
   }

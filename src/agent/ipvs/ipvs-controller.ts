@@ -22,6 +22,7 @@ import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
+import type { SyncLoad } from './sync-message-size.ts';
 import type { DesiredService, TableInputs } from './table/desired-table.ts';
 import { DesiredTableCache } from './table/desired-table-cache.ts';
 import { isReservedMark } from './table/failover-connection-relay.ts';
@@ -46,7 +47,7 @@ export interface IpvsControllerOptions {
   readonly ownershipPath: string;
   /** File that stores the firewall marks and source ports assigned to `via: vip` probes. */
   readonly leasesPath: string;
-  readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onEvaluated'>;
+  readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onSummary' | 'onEvaluated'>;
   /**
    * Extra IPVS services and firewall marks that forward existing connections to the old MASTER during a planned
    * hand-over.
@@ -58,6 +59,7 @@ export interface IpvsControllerOptions {
   readonly localDelivery: Pick<LocalDelivery, 'configure' | 'stop' | 'services' | 'rules'>;
   readonly withConnectionExpiry: TableReconcilerOptions['withConnectionExpiry'];
   readonly setRescheduling: TableReconcilerOptions['setRescheduling'];
+  readonly getSyncLoad?: () => SyncLoad;
   readonly onHealthChange: () => void;
   /** Called after every reconciliation. */
   readonly onReconciled: () => void;
@@ -84,8 +86,7 @@ export class IpvsController {
   #isAdopted = false;
 
   constructor(options: IpvsControllerOptions) {
-    const { clock, random, ipvs, firewall, journal, createProbe, ownershipPath, leasesPath, withConnectionExpiry } =
-      options;
+    const { clock, random, ipvs, journal, createProbe, ownershipPath, leasesPath, withConnectionExpiry } = options;
     const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableReconciler({
@@ -106,9 +107,10 @@ export class IpvsController {
       lameDucks: () => this.#masterOnly.lameDucks,
       changes: () => this.#table.internalChangeCount,
     });
-    this.#settings = new SettingsReconciler({ clock, journal, ipvs, firewall, retryMs: RECONCILE_INTERVAL_MS });
+    this.#settings = new SettingsReconciler({ ...options, retryMs: RECONCILE_INTERVAL_MS });
     this.#loop = new ReconcileLoop({
       clock,
+      countDestinations: () => this.#desiredServices.reduce((sum, { destinations }) => sum + destinations.length, 0),
       onReconciled: options.onReconciled,
       reconcile: (reason) => this.#reconcile(reason),
       onTick: () => void this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error)),
@@ -355,8 +357,17 @@ export class IpvsController {
     }
     const plan = buildProbePlan(config, stored.self);
     this.#probePaths.configure(plan, stored);
-    const getPrevious = isStart ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
-    this.prober.configure(plan, buildInitialStates(config, plan, entries, getPrevious));
+    // Only new probes need an initial state, so only their services are examined.
+    const newKeys = [...plan.probes.keys()].filter((key) => this.prober.getState(key) === undefined);
+    const names = new Set(newKeys.flatMap((key) => plan.users.get(key) ?? []).map(({ service }) => service));
+    const services = config.services.filter(({ name }) => names.has(name));
+    const destinations = plan.destinations.filter(({ service }) => names.has(service));
+    const getPrevious =
+      isStart || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
+    this.prober.configure(
+      plan,
+      buildInitialStates({ ...config, services }, { ...plan, destinations }, entries, getPrevious),
+    );
   }
 
   /**

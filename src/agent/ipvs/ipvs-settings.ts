@@ -15,15 +15,19 @@ import { ListedRules } from '../kernel/listed-rules.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
+import { chooseMessageSize, type SyncLoad } from './sync-message-size.ts';
 import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 import { listSourceNatRules } from './table/source-nat-rules.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 
+const NO_LOAD: SyncLoad = { table: [], peersAcceptLarge: undefined };
+
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
   readonly #firewall: Firewall;
+  readonly #getSyncLoad: () => SyncLoad;
   readonly #sourceNat: ListedRules<SourceNatRule>;
   readonly #untracked: ListedRules<ListenerMatch>;
   #notrackError: string | null = null;
@@ -41,7 +45,8 @@ export class IpvsSettings {
   #relayMarkError: string | null = null;
   #markRepairs = 0;
 
-  constructor(ipvs: Ipvs, firewall: Firewall) {
+  constructor(ipvs: Ipvs, firewall: Firewall, getSyncLoad: () => SyncLoad = () => NO_LOAD) {
+    this.#getSyncLoad = getSyncLoad;
     this.#ipvs = ipvs;
     this.#firewall = firewall;
     this.#sourceNat = new ListedRules(firewall.sourceNat);
@@ -176,7 +181,7 @@ export class IpvsSettings {
     const desired = buildSyncDaemons(config, self);
     const running = new Set<SyncDaemon['role']>();
     try {
-      await this.#startDaemons(desired, running);
+      await this.#startDaemons(config, desired, running);
     } finally {
       const [firstDaemon] = desired;
       const runs = { sends: running.has('master'), hears: running.has('backup') };
@@ -188,8 +193,18 @@ export class IpvsSettings {
    * Starts the wanted connection sync daemons.
    * @param runningRoles - this method adds the role of each running daemon to the set, even if the method then throws
    */
-  async #startDaemons(desired: readonly SyncDaemon[], runningRoles: Set<SyncDaemon['role']>): Promise<void> {
+  async #startDaemons(
+    config: Config,
+    wanted: readonly SyncDaemon[],
+    runningRoles: Set<SyncDaemon['role']>,
+  ): Promise<void> {
     const present = await this.#ipvs.daemons();
+    const maxlen = chooseMessageSize(
+      config,
+      this.#getSyncLoad(),
+      present.find(({ role }) => role === 'master')?.maxlen,
+    );
+    const desired = wanted.map((daemon) => (daemon.role === 'master' ? { ...daemon, maxlen } : daemon));
     for (const { role } of present) runningRoles.add(role);
     for (const role of ['master', 'backup'] as const) {
       const daemon = desired.find((syncDaemon) => syncDaemon.role === role);

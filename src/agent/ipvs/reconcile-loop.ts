@@ -7,6 +7,8 @@ import type { Clock } from '../kernel/clock.ts';
  * With this interval, a change by another program is repaired within one second.
  */
 export const RECONCILE_INTERVAL_MS = 500;
+/** A larger table is reconciled less often, so that polling it takes about the same share of a core at any size. */
+const INTERVAL_MS_PER_DESTINATION = 0.125;
 /**
  * The longest pause after a slow reconciliation. The pause is limited because, on a busy host with a large table, the
  * first reconciliation can be much slower than the later ones.
@@ -20,6 +22,7 @@ export interface ReconcileLoopOptions {
    * @param reason - what triggered the reconciliation; null for a periodic run
    */
   readonly reconcile: (reason: string | null) => Promise<void>;
+  readonly countDestinations?: () => number;
   readonly onReconciled: () => void;
   /** Called after each periodic reconciliation. */
   readonly onTick: () => void;
@@ -71,7 +74,7 @@ export class ReconcileLoop {
 
   /** Starts periodic reconciliation, which runs until {@link stop}. */
   start(): void {
-    const { clock, onTick } = this.#options;
+    const { clock, onTick, countDestinations } = this.#options;
     const started = clock.now();
     void this.#runOnce().then(() => {
       if (this.#isStopped) return;
@@ -79,7 +82,10 @@ export class ReconcileLoop {
       // Pause longer when reconciliation is slow (large table, small machine), so that reconciliation uses at most a
       // quarter of the time.
       const nowMs = clock.now();
-      const pauseMs = Math.min(3 * (nowMs - started), MAX_PAUSE_MS);
+      const pauseMs = Math.min(
+        Math.max(3 * (nowMs - started), INTERVAL_MS_PER_DESTINATION * (countDestinations?.() ?? 0)),
+        MAX_PAUSE_MS,
+      );
       this.#cancelTick = clock.setTimer(Math.max(started + RECONCILE_INTERVAL_MS, nowMs + pauseMs), () => this.start());
     });
   }

@@ -3,6 +3,7 @@
  * and periodically.
  */
 
+import { countDestinations } from '../../model/config/virtual-service.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -10,6 +11,7 @@ import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { IpvsSettings } from './ipvs-settings.ts';
+import type { SyncLoad } from './sync-message-size.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 
 /**
@@ -17,6 +19,11 @@ import type { FwmarkRule } from './table/fwmark-rules.ts';
  * rarely change, and reading the firewall rules requires starting a program.
  */
 const SETTINGS_INTERVAL_MS = 10_000;
+/**
+ * A large table makes the process large, and a large process can be slow to start the firewall commands. The interval
+ * then grows to this many times the duration of a run, as far as the number of destinations and `maxMs` allow.
+ */
+const SLOW_RUNS = { factor: 50, msPerDestination: 2, maxMs: 60_000 } as const;
 /**
  * How long to wait after a VRRP role change before updating the firewall rules that prepare the next planned failover.
  * The delay keeps the slow firewall commands from competing with the current failover.
@@ -40,6 +47,7 @@ export interface SettingsReconcilerOptions {
   readonly journal: Journal;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
+  readonly getSyncLoad?: () => SyncLoad;
   /**
    * Retry delay after a failed reconciliation. A retry can succeed because a missing kernel module or interface may
    * appear soon.
@@ -62,7 +70,7 @@ export class SettingsReconciler {
 
   constructor(options: SettingsReconcilerOptions) {
     this.#options = options;
-    this.#settings = new IpvsSettings(options.ipvs, options.firewall);
+    this.#settings = new IpvsSettings(options.ipvs, options.firewall, options.getSyncLoad);
   }
 
   /** Errors of the last reconciliation, one message each. */
@@ -116,6 +124,7 @@ export class SettingsReconciler {
     if (!isUrgent && !this.#isCheckRequested && clock.now() < this.#dueMs) return;
     this.#isCheckRequested = false;
     const { markRepairs, natRepairs, echoError } = this.#settings;
+    const startMs = clock.now();
     const errors = await this.#settings.reconcile(config, self, relayMarks);
     if (markRepairs === 0 && this.#settings.markRepairs > 0)
       journal.log('warning', 'ipvs.marks_restored', MARKS_RESTORED_MESSAGE);
@@ -126,7 +135,7 @@ export class SettingsReconciler {
     for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;
     this.#logRelayMarkError(this.#settings.relayMarkError);
-    this.#dueMs = clock.now() + (errors.length === 0 ? SETTINGS_INTERVAL_MS : retryMs);
+    this.#dueMs = clock.now() + (errors.length === 0 ? chooseInterval(config, clock.now() - startMs) : retryMs);
   }
 
   #logRelayMarkError(error: string | null): void {
@@ -138,4 +147,9 @@ export class SettingsReconciler {
       );
     this.#relayMarkError = error;
   }
+}
+
+function chooseInterval(config: StoredConfig['config'], runMs: number): number {
+  const { factor, msPerDestination, maxMs } = SLOW_RUNS;
+  return Math.max(SETTINGS_INTERVAL_MS, Math.min(factor * runMs, msPerDestination * countDestinations(config), maxMs));
 }

@@ -10,6 +10,7 @@ import { type ConnectionEntry, parseConnectionEntry } from '../../model/ipvs-con
  */
 export type ListConnections = (vips: ReadonlySet<Address>) => Promise<readonly ConnectionEntry[] | null>;
 
+export const CONNECTION_TABLE = '/proc/net/ip_vs_conn';
 const MAX_LIST_MS = 2_000;
 
 export const listSystemConnections: ListConnections = async (vips) => {
@@ -17,27 +18,46 @@ export const listSystemConnections: ListConnections = async (vips) => {
     const entry = parseConnectionEntry(line);
     return entry !== undefined && vips.has(entry.virtual) ? entry : undefined;
   };
-  const { found, isWhole } = await readConnectionTable('ip_vs_conn_sync', parse, MAX_LIST_MS);
+  const { found, isWhole } = await readConnectionTable(`${CONNECTION_TABLE}_sync`, parse, { maxMs: MAX_LIST_MS });
   return isWhole ? found : null;
 };
 
-/** @param parse - returns undefined if the line is not wanted */
+export interface TableLimits {
+  readonly maxMs: number;
+  /** The most items to collect. */
+  readonly maxItems?: number;
+}
+
+/** A read blocks a thread of the pool until this much is listed, which takes long in a large table. */
+const CHUNK_BYTES = 16_384;
+
+/**
+ * Reads the table until its end or a limit. A table that is missing, because IPVS is not loaded, is empty.
+ * @param parse - returns undefined if the line is not wanted
+ * @throws Error if the file cannot be read
+ */
 export async function readConnectionTable<Item>(
-  name: 'ip_vs_conn' | 'ip_vs_conn_sync',
+  path: string,
   parse: (line: string) => Item | undefined,
-  maxMs: number,
+  { maxMs, maxItems = Number.POSITIVE_INFINITY }: TableLimits,
 ): Promise<{ readonly found: Item[]; readonly isWhole: boolean }> {
-  const untilMs = performance.now() + maxMs;
   const found: Item[] = [];
-  const input = createReadStream(`/proc/net/${name}`, 'latin1');
-  try {
-    for await (const line of createInterface({ input })) {
-      const item = parse(line);
-      if (item !== undefined) found.push(item);
-      if (performance.now() > untilMs) return { found, isWhole: false };
-    }
-    return { found, isWhole: true };
-  } finally {
+  const input = createReadStream(path, { encoding: 'latin1', highWaterMark: CHUNK_BYTES });
+  let timer: NodeJS.Timeout | undefined;
+  const isWhole = await new Promise<boolean>((resolve, reject) => {
+    timer = setTimeout(() => resolve(false), maxMs);
+    createInterface({ input })
+      .on('line', (line) => {
+        const item = input.destroyed ? undefined : parse(line);
+        if (item === undefined) return;
+        if (found.length < maxItems) found.push(item);
+        else resolve(false);
+      })
+      .on('close', () => resolve(true))
+      .on('error', (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? resolve(true) : reject(error)));
+  }).finally(() => {
+    clearTimeout(timer);
     input.destroy();
-  }
+  });
+  return { found, isWhole };
 }

@@ -11,7 +11,7 @@ import { CLOSED_TCP_STATES, parseKernelAddress, toKernelAddress } from '../../mo
 import type { BlockRules } from '../wire/block.ts';
 import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 import { createClientFilter, isDropped } from './blocked-connections.ts';
-import { readConnectionTable } from './connection-table.ts';
+import { CONNECTION_TABLE, readConnectionTable } from './connection-table.ts';
 
 export interface SyncEndpoint {
   /** The interface that the local sync daemons use. */
@@ -52,23 +52,25 @@ const MAX_BACKGROUND_READ_MS = 30_000;
 export const systemClosedConnections: ClosedConnections = {
   async expire(vips, endpoint) {
     const listeners = new Set(vips.map(toKernelAddress));
-    const closed = await readConnections((line) => parseClosedConnection(line, listeners), MAX_READ_MS);
+    const parse: LineParser = (line) => parseClosedConnection(line, listeners);
+    const { found: closed } = await readConnectionTable(CONNECTION_TABLE, parse, { maxMs: MAX_READ_MS });
     if (closed.length === 0) return;
     await sendToLocalDaemon(encodeExpiryMessages(endpoint.id, closed), endpoint);
     await pause(EXPIRY_WAIT_MS);
   },
   async expireBlocked(rules, endpoint) {
-    const blocked = await readConnections(createBlockedParser(rules), MAX_BACKGROUND_READ_MS);
-    if (blocked.length > 0) await sendToLocalDaemon(encodeExpiryMessages(endpoint.id, blocked), endpoint);
+    const limits = { maxMs: MAX_BACKGROUND_READ_MS };
+    const { found, isWhole } = await readConnectionTable(CONNECTION_TABLE, createBlockedParser(rules), limits);
+    if (found.length > 0) await sendToLocalDaemon(encodeExpiryMessages(endpoint.id, found), endpoint);
+    if (!isWhole)
+      throw new Error(
+        `only a part of the table could be read in ${MAX_BACKGROUND_READ_MS / 1000} s, which is the limit; the clients are blocked, and their other entries expire by themselves`,
+      );
   },
 };
 
 /** Parses one line of /proc/net/ip_vs_conn, and returns undefined if the line is not wanted. */
 type LineParser = (line: string) => SyncedConnection | undefined;
-
-async function readConnections(parse: LineParser, maxMs: number): Promise<SyncedConnection[]> {
-  return (await readConnectionTable('ip_vs_conn', parse, maxMs)).found;
-}
 
 /**
  * Parses one line of /proc/net/ip_vs_conn.

@@ -65,7 +65,7 @@ interface ServiceHeaders {
 interface CachedService {
   readonly head: ServiceHeader;
   /** The service's text in /proc/net/ip_vs, or undefined if it is not listed. */
-  readonly listed: string | undefined;
+  listed: string | undefined;
   readonly dump: Dump;
   readonly entry: ServiceEntry;
   /** How many more reads of the table will fetch this service's realservers from the kernel instead of the cache. */
@@ -101,6 +101,8 @@ export class TableReader {
       const listed = listing.get(head.listedName);
       const rereadsLeft = countRereadsLeft(head, listed, before);
       if (before !== undefined && rereadsLeft === 0 && (index + this.#readings) % round !== 0) {
+        // The text is a slice of the whole listing, so the equal older one would keep its listing in memory.
+        before.listed = listed;
         entries.push(before.entry);
         continue;
       }

@@ -258,6 +258,6 @@ const EMPTY_SET: OverrideSet = { overrides: [], removals: [] };
 
 /** Returns the items of `list` that have no identical item in `known`. */
 function findMissing<T>(known: readonly T[], list: readonly T[]): T[] {
-  const texts = new Set(known.map(toCanonicalJson));
+  const texts = new Set(known.map((item) => toCanonicalJson(item)));
   return list.filter((item) => !texts.has(toCanonicalJson(item)));
 }

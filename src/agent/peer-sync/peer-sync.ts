@@ -206,6 +206,13 @@ export class PeerSync {
     return this.peers((ms) => ms).some((peer) => !peer.agrees);
   }
 
+  /** Whether all peers run release 0.6.0 or later. Undefined if that depends on a peer that has not been heard. */
+  get areAllPeersRecent(): boolean | undefined {
+    const messages = this.#receiver.peers.map(({ lastMessage }) => lastMessage);
+    if (messages.some((message) => message !== null && !message.acceptsKeyedHashes)) return false;
+    return messages.length === 0 || messages.includes(null) ? undefined : true;
+  }
+
   get outdatedConfig(): PeerMonitor['outdatedConfig'] {
     return this.#monitor.outdatedConfig;
   }

@@ -3,6 +3,7 @@
  * format of sd-daemon(3): `<4>message kind=… code=… key=value …`.
  */
 
+import { shortenNameList } from '../../model/repeated-lines.ts';
 import { toSingleLine } from '../../model/single-line-text.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
 import { type EventCode, getEventKind } from '../../model/status/event-code.ts';
@@ -55,6 +56,11 @@ export class Journal {
     this.#write(formatJournalLine(this.record(level, code, message, fields)));
   }
 
+  /** Writes a line to stdout without recording an event. Use it for a summary of recorded events. */
+  print(level: AgentEvent['level'], code: EventCode, message: string, fields: EventFields): void {
+    this.#write(formatJournalLine({ level, kind: getEventKind(code), code, message, fields }));
+  }
+
   /**
    * Records an event without writing it to stdout. Use it for events that the VRRP process has already logged.
    * @param at - time of the event in epoch ms; defaults to now
@@ -93,8 +99,18 @@ export class Journal {
   }
 }
 
-function formatJournalLine({ level, kind, code, message, fields }: AgentEvent): string {
-  const pairs = Object.entries({ kind, code, ...fields }).map(([key, value]) => ` ${key}=${quoteValue(String(value))}`);
+function formatJournalLine({
+  level,
+  kind,
+  code,
+  message,
+  fields,
+}: Omit<AgentEvent, 'seq' | 'at' | 'director'>): string {
+  const pairs = Object.entries({ kind, code, ...fields }).map(([key, value]) => {
+    // The event itself keeps all names.
+    const text = key === 'service' ? shortenNameList(String(value)) : String(value);
+    return ` ${key}=${quoteValue(text)}`;
+  });
   return `<${PRIORITY[level]}>${toSingleLine(message)}${pairs.join('')}\n`;
 }
 

@@ -1,4 +1,4 @@
-/** Reads and writes small JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
+/** Reads and writes JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -33,11 +33,16 @@ export function parseJson(text: string): unknown {
  * @throws the I/O error, for example when the disk is full
  */
 export function writeJson(path: string, value: unknown): void {
+  writeParts(path, [`${JSON.stringify(value)}\n`]);
+}
+
+/** Like {@link writeJson}, for a text that is too long to be built as one string. */
+export function writeParts(path: string, parts: Iterable<string>): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;
   const file = openSync(temporaryPath, 'w', 0o600);
   try {
-    writeFileSync(file, `${JSON.stringify(value)}\n`);
+    for (const part of parts) writeFileSync(file, part);
     fsyncSync(file);
   } catch (error) {
     rmSync(temporaryPath, { force: true });

@@ -6,7 +6,7 @@
 import { rmSync } from 'node:fs';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Journal } from './journal.ts';
-import { readJson, writeJson } from './json-file.ts';
+import { readJson, writeJson, writeParts } from './json-file.ts';
 import { setAside } from './set-aside-files.ts';
 import { type RecoveredState, recoverEntries, type StateFormat, withUnknownFields } from './state-format.ts';
 
@@ -21,6 +21,8 @@ export interface StateFileOptions<T> extends StateFormat<T> {
   readonly readFailedCode?: EventCode;
   /** @default 'agent.state_write_failed' */
   readonly writeFailedCode?: EventCode;
+  /** Returns the text of a large value in parts. */
+  serialize?(value: T): Iterable<string>;
   /** Called when a value that could not be written at first has reached the disk. */
   readonly onSavedLate?: () => void;
 }
@@ -37,7 +39,7 @@ export function readStateFile<T>(path: string, format: StateFormat<T>): Recovere
 
 export class StateFile<T> {
   readonly #options: StateFileOptions<T>;
-  /** The content that was last read or written. */
+  /** The content that was last read or written. It is kept only if the format preserves unknown fields. */
   #stored: T | undefined;
   #readProblem: string | null = null;
   /** True while the file is unreadable and has no second name yet. Nothing may replace it during that time. */
@@ -63,7 +65,7 @@ export class StateFile<T> {
   read(): T | undefined {
     const { path, journal, consequence, readFailedCode = 'agent.state_read_failed' } = this.#options;
     const { value, problem } = readStateFile(path, this.#options);
-    this.#stored = value;
+    this.#stored = this.#options.entryFields && value;
     this.#readProblem = problem;
     if (problem === null) return value;
     const what = value === undefined ? path : `some entries of ${path}`;
@@ -95,8 +97,9 @@ export class StateFile<T> {
     if (this.#mustSetAside) this.#setAside();
     const content = value === undefined ? undefined : withUnknownFields(this.#options, this.#stored, value);
     if (content === undefined) rmSync(path, { force: true });
+    else if (this.#options.serialize) writeParts(path, this.#options.serialize(content));
     else writeJson(path, content);
-    this.#stored = content;
+    this.#stored = this.#options.entryFields && content;
     clearTimeout(this.#retryTimer);
     if (this.#writeProblem === null) return;
     this.#writeProblem = null;

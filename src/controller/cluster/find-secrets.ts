@@ -20,12 +20,18 @@ const MIN_URL_TOKEN_LENGTH = 16;
 
 /** Collects all literal secrets in a value, at any depth. */
 export function findSecrets(value: unknown): string[] {
-  if (typeof value !== 'object' || value === null) return [];
-  if (isSecret(value)) return value.source === 'literal' ? [value.value] : [];
-  return Object.entries(value).flatMap(([key, inner]) => [
-    ...(key === 'webhook' ? findWebhookUrlSecrets(inner) : []),
-    ...findSecrets(inner),
-  ]);
+  const found: string[] = [];
+  const visit = (item: unknown): void => {
+    if (typeof item !== 'object' || item === null) return;
+    if ('source' in item && isSecret(item)) {
+      if (item.source === 'literal') found.push(item.value);
+      return;
+    }
+    if ('webhook' in item) found.push(...findWebhookUrlSecrets(item.webhook as Partial<WebhookConfig>));
+    Object.values(item).forEach(visit);
+  };
+  visit(value);
+  return found;
 }
 
 /** The webhook URL is the only secret that a Config holds as a plain string. */

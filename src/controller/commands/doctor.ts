@@ -5,6 +5,7 @@
 import { writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { MASKED } from '../../model/config/describe/settings-to-yaml.ts';
+import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../model/repeated-lines.ts';
 import type { VerificationFinding } from '../../model/status/verification.ts';
 import { collectEvidence } from '../cluster/doctor/collect-diagnostic-data.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
@@ -89,7 +90,12 @@ function printFindings(
   output: Output,
 ): void {
   const { style } = output;
-  for (const { severity, step, what, seen: evidence, mend: fixes } of findings) {
+  const grouped = mergeRepeats(
+    findings,
+    ({ severity, what }) => (output.verbosity > 0 ? undefined : getServiceLineKey(`${severity} ${what}`)),
+    (first, all) => ({ ...first, what: `${joinServiceLines(all.map(({ what }) => what))}; -v shows all` }),
+  );
+  for (const { severity, step, what, seen: evidence, mend: fixes } of grouped) {
     const sign = severity === 'problem' ? style.bad('✗') : style.attention('·');
     const lines = [
       `${sign} ${step}: ${escapeControlChars(what)}`,

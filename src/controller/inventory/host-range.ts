@@ -1,6 +1,6 @@
 /** Expands host ranges in Ansible inventories: `web[01:50].example.com`, `db[a:f]`, `n[0:10:2]`. */
 
-import { describeLimit, INPUT_LIMITS } from '../../model/config/input-limits.ts';
+import { describeLimit, INPUT_LIMITS } from '../../model/input-limits.ts';
 
 const RANGE = /\[([^[\]]*)\]/;
 /** Several ranges in one name multiply the count. */

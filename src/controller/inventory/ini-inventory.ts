@@ -1,8 +1,8 @@
 /** Parses Ansible's INI inventory format: `[group]` with one host per line, `[group:vars]` and `[group:children]`. */
 
-import { INPUT_LIMITS } from '../../model/config/input-limits.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
 import type { Finding } from '../../model/config/validation-problem.ts';
+import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { expandHosts } from './host-range.ts';
 import { type IniWord, splitIniWords } from './ini-tokenizer.ts';
 import { hideValues } from './inventory-error.ts';

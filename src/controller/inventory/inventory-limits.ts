@@ -1,5 +1,5 @@
 /** The limits on the size of an inventory, in addition to those that apply to every file. */
-import { describeLimit, INPUT_LIMITS } from '../../model/config/input-limits.ts';
+import { describeLimit, INPUT_LIMITS } from '../../model/input-limits.ts';
 
 const LIMITS = {
   hosts: INPUT_LIMITS.inventoryHosts,

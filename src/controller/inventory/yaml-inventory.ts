@@ -1,11 +1,11 @@
 /** Parses Ansible's YAML inventory format: a mapping of groups, each with `hosts`, `vars` and `children`. */
 
-import { INPUT_LIMITS } from '../../model/config/input-limits.ts';
 import { toAnsibleValue } from '../../model/config/parser/ansible-values.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw, type RawMap } from '../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
 import type { Finding } from '../../model/config/validation-problem.ts';
+import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { expandHosts } from './host-range.ts';
 import { hideValues } from './inventory-error.ts';
 import { enforceLimit } from './inventory-limits.ts';

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { formatByteLimit } from '../../model/config/input-limits.ts';
+import { formatByteLimit } from '../../model/input-limits.ts';
 import { readTextFile, TextFileError } from '../read-text-file.ts';
 import type { LocalFile } from './definition/module.ts';
 import type { FileReader } from './parse/source-file.ts';

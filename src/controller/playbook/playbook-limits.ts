@@ -1,5 +1,5 @@
 /** The limits on a playbook, in addition to those on every input file. See docs/reference/input-limits.md. */
-import { INPUT_LIMITS } from '../../model/config/input-limits.ts';
+import { INPUT_LIMITS } from '../../model/input-limits.ts';
 
 export const PLAYBOOK_LIMITS = {
   /** Tasks in a playbook. A file that is included twice counts twice. */

@@ -16,9 +16,11 @@ export function selectDirectorConfig(config: Config, director: string): Config {
   );
   if (!hasVariants) return config;
   const select = <Item extends object>(items: readonly WithVariants<Item>[]): Item[] =>
-    items.map(({ perDirector = {}, ...shared }) =>
-      Object.hasOwn(perDirector, director) ? (perDirector[director] as Item) : (shared as Item),
-    );
+    items.map((item) => {
+      if (item.perDirector === undefined) return item;
+      const { perDirector, ...shared } = item;
+      return Object.hasOwn(perDirector, director) ? (perDirector[director] as Item) : (shared as Item);
+    });
   return {
     ...config,
     scripts: select(scripts),

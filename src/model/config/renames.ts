@@ -2,7 +2,7 @@
  * Finds the realservers and services that have another name in another configuration. A realserver is identified by its
  * address, and a service by the addresses and ports on which it listens. Does no I/O.
  */
-import type { ServiceConfig } from './virtual-service.ts';
+import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';
 
 /**
  * The endpoints of each realserver or service, by name. The text before an endpoint's first space identifies the
@@ -29,7 +29,15 @@ export interface Renames {
 export const NO_RENAMES: Renames = { realservers: new Map(), services: new Map() };
 
 export function buildNameTable(services: readonly ServiceConfig[]): NameTable {
-  const destinations = services.flatMap(({ realservers }) => realservers);
+  // Most destinations are the same in many services.
+  const destinations: DestinationConfig[] = [];
+  const last = new Map<string, DestinationConfig>();
+  for (const { realservers } of services)
+    for (const destination of realservers) {
+      const known = last.get(destination.name);
+      if (known?.address !== destination.address || known.port !== destination.port) destinations.push(destination);
+      last.set(destination.name, destination);
+    }
   return {
     realservers: groupEndpoints(destinations.map(({ name, address, port }) => [name, `${address} ${port ?? 0}`])),
     services: groupEndpoints(

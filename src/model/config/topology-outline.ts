@@ -3,7 +3,7 @@
  * before the slow parsing. The counts are lower bounds. topology-size.ts has the exact ones.
  */
 
-import { INPUT_LIMITS } from './input-limits.ts';
+import { INPUT_LIMITS } from '../input-limits.ts';
 import type { OutlineEntry } from './parser/yaml-outline.ts';
 import type { EntryCheck } from './parser/yaml-size.ts';
 import { SECTION_LIMITS, TOO_MANY_DESTINATIONS } from './topology-size.ts';

@@ -1,7 +1,7 @@
 /** Checks the size of a topology before its services are expanded, which could take all memory. */
 
 import { getFamily } from '../address.ts';
-import { describeLimit, INPUT_LIMITS } from './input-limits.ts';
+import { describeLimit, INPUT_LIMITS } from '../input-limits.ts';
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from './parser/yaml-node-tree.ts';
 import { getServiceFamily, type RawService } from './resolve/virtual-service.ts';
 import type { RawTopology } from './schema/topology.ts';

@@ -161,3 +161,8 @@ export const serviceSchema = serviceFields.check(
   }),
 );
 export type ServiceConfig = Infer<typeof serviceSchema>;
+
+/** Counts the pairs of a service and one of its realservers. */
+export function countDestinations({ services }: { readonly services: readonly ServiceConfig[] }): number {
+  return services.reduce((sum, { realservers }) => sum + realservers.length, 0);
+}

@@ -13,7 +13,11 @@ const MIN_HEALTHY_FRACTION = 0.5;
  * healthy realserver is skipped, because the quorum alarm covers that case.
  */
 export function formatDegradedServiceAlarms(checks: readonly CheckState[]): string[] {
-  const services = Map.groupBy(checks, ({ service }) => service);
+  const failing = new Set(checks.filter(({ verdict }) => verdict === 'down').map(({ service }) => service));
+  const services = Map.groupBy(
+    checks.filter(({ service }) => failing.has(service)),
+    ({ service }) => service,
+  );
   return [...services].flatMap(([service, serviceChecks]) => {
     const all = new Set(serviceChecks.map(formatDestinationLabel)).size;
     const down = new Set(serviceChecks.filter(({ verdict }) => verdict === 'down').map(formatDestinationLabel)).size;

@@ -4,6 +4,8 @@
  */
 
 import { formatDestinationLabel } from '../destination-label.ts';
+import { formatCount } from '../input-limits.ts';
+import { mergeRepeats } from '../repeated-lines.ts';
 import type { AgentState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 
@@ -39,5 +41,10 @@ export function buildFailingCheckRows(views: readonly View[]): string[][] {
       check.lastError ?? '',
     ];
   });
-  return [['Realserver', 'Service', 'Down on', 'Since (UTC)', 'Check', 'Last error'], ...rows];
+  const merged = mergeRepeats(
+    rows,
+    ([realserver, , at, , check]) => JSON.stringify([realserver, at, check?.replace(/:\d+\b/, '')]),
+    (first, all) => first.with(1, `${first[1]} and ${formatCount(all.length - 1)} more`),
+  );
+  return [['Realserver', 'Service', 'Down on', 'Since (UTC)', 'Check', 'Last error'], ...merged];
 }

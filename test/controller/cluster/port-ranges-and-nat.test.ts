@@ -50,7 +50,7 @@ describe('a port range', () => {
       fc.property(port, port, port, (one, other, sample) => {
         const [first, last] = [Math.min(one, other), Math.max(one, other)];
         const script = establishedFact.script({ listeners: [{ address: '10.0.0.9', port: first, lastPort: last }] });
-        const pattern = new RegExp(/grep -E '(.*?)'/.exec(script)[1]);
+        const pattern = new RegExp(/grep -hE '(.*?)'/.exec(script)[1]);
         for (const own of [first - 1, first, sample, last, Math.min(last + 1, 65_535)]) {
           const hex = own.toString(16).toUpperCase().padStart(4, '0');
           const line = `TCP 0A000063 C000 0A000009 ${hex} 0A000003 ${hex} ESTABLISHED 899`;

@@ -18,6 +18,8 @@ import { buildProbePlan, type ProbeSpec } from './probes-from-config.ts';
 export interface PathSelection {
   readonly services?: readonly string[] | undefined;
   readonly realservers?: readonly string[] | undefined;
+  /** Narrows the selection to these realservers of these services. */
+  readonly paths?: readonly (readonly [string, readonly string[]])[] | undefined;
 }
 
 export interface PlannedPathProbe {
@@ -48,11 +50,13 @@ const THROUGH_VIP = { address: null, port: null, from: null, mark: null, via: 'v
 
 /** @param self - the name of the director that sends the probes */
 export function planPathProbes(config: Config, self: string, selection: PathSelection): PlannedPathProbe[] {
+  const [services, realservers] = [selection.services, selection.realservers].map((names) => names && new Set(names));
+  const paths = selection.paths && new Map(selection.paths);
   return config.services
-    .filter(({ name }) => selection.services?.includes(name) ?? true)
+    .filter(({ name }) => services?.has(name) ?? true)
     .flatMap((service) =>
       service.realservers
-        .filter(({ name }) => selection.realservers?.includes(name) ?? true)
+        .filter(({ name }) => (realservers?.has(name) ?? true) && (!paths || paths.get(service.name)?.includes(name)))
         .flatMap((destination) => service.listen.map((listener) => planProbe(service, destination, listener, self))),
     );
 }

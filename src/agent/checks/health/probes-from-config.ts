@@ -54,22 +54,42 @@ export const NO_PROBES: ProbePlan = { probes: new Map(), destinations: [], users
  */
 export function buildProbePlan(config: Config, self: string): ProbePlan {
   const probes = new Map<string, ProbeSpec>();
-  const destinations = config.services.flatMap((service) =>
-    [...listRealserverTargets(service), ...listSorryTargets(service)].map((destination): CheckedDestination => {
-      const specs = destination.checks.flatMap((check) =>
-        buildSpecs(withDefaultHelo(check, self), destination, service),
-      );
-      for (const spec of specs) if (!probes.has(spec.key)) probes.set(spec.key, spec);
-      const port = getDistinguishingPort(service, destination);
-      return {
-        service: service.name,
-        realserver: destination.name,
-        ...(port === undefined ? {} : { port }),
-        probes: [...new Set(specs.map(({ key }) => key))],
-      };
-    }),
-  );
+  const destinations = config.services.flatMap((service) => {
+    const cached = servicePlans.get(service);
+    const own = cached?.self === self ? cached : planService(service, self, probes);
+    servicePlans.set(service, own);
+    for (const spec of own.specs) if (!probes.has(spec.key)) probes.set(spec.key, spec);
+    return own.destinations;
+  });
   return { probes, destinations, users: groupByProbe(destinations) };
+}
+
+interface ServicePlan {
+  readonly self: string;
+  readonly specs: readonly ProbeSpec[];
+  readonly destinations: readonly CheckedDestination[];
+}
+
+/** A new configuration has the same objects for its unchanged services, so these are not planned again. */
+const servicePlans = new WeakMap<ServiceConfig, ServicePlan>();
+
+/** @param known - the probes of other services. Using their objects keeps a shared check in memory only once. */
+function planService(service: ServiceConfig, self: string, known: ReadonlyMap<string, ProbeSpec>): ServicePlan {
+  const specs: ProbeSpec[] = [];
+  const destinations = [...listRealserverTargets(service), ...listSorryTargets(service)].map((destination) => {
+    const own = destination.checks
+      .flatMap((check) => buildSpecs(withDefaultHelo(check, self), destination, service))
+      .map((spec) => known.get(spec.key) ?? spec);
+    specs.push(...own);
+    const port = getDistinguishingPort(service, destination);
+    return {
+      service: service.name,
+      realserver: destination.name,
+      ...(port === undefined ? {} : { port }),
+      probes: [...new Set(own.map(({ key }) => key))],
+    };
+  });
+  return { self, specs, destinations };
 }
 
 type ProbeTarget = Pick<DestinationConfig, 'name' | 'address' | 'port' | 'checks'> & { readonly mode: Mode };

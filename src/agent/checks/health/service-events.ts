@@ -1,5 +1,6 @@
 /** Describes changes of a service's health (fail-open, quorum, sorry server) as event messages. Does no I/O. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { abbreviateNames, mergeRepeats } from '../../../model/repeated-lines.ts';
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
 
 export interface ServiceChange {
@@ -50,6 +51,15 @@ export function listServiceChanges(
   if (before.isSorryActive && !now.isSorryActive)
     report('notice', 'check.sorry_ended', `${name}: traffic no longer goes to the sorry server`);
   return changes;
+}
+
+/** Merges the changes that many services have in common, for the log. */
+export function summarizeServiceChanges(changes: readonly ServiceChange[]): ServiceChange[] {
+  const omitName = ({ service, message }: ServiceChange): string => message.slice(service.name.length);
+  return mergeRepeats(changes, omitName, (first, all) => ({
+    ...first,
+    message: `${abbreviateNames(all.map(({ service }) => service.name))}${omitName(first)}`,
+  }));
 }
 
 export function describeQuorum(

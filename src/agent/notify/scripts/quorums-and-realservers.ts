@@ -9,6 +9,7 @@ import { omitUnusedDestinations } from '../../../model/config/per-director.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
+import { memoize } from '../../../model/memoize.ts';
 
 export interface ServiceSubject {
   readonly type: 'QUORUM' | 'REALSERVER';
@@ -33,13 +34,16 @@ export interface ServiceSubject {
  * the privileges that the service's `notify` section sets.
  */
 export function listServiceSubjects({ services }: Pick<Config, 'services'>): ServiceSubject[] {
-  return services.map(omitUnusedDestinations).flatMap((service) => {
-    const realservers = service.realservers.map((destination) => buildRealserverSubject(service, destination));
-    return [buildQuorumSubject(service), ...realservers].filter(
-      ({ commands }) => commands.up !== null || commands.down !== null,
-    );
-  });
+  return services.flatMap(listOwnSubjects);
 }
+
+const listOwnSubjects = memoize((configured: ServiceConfig): ServiceSubject[] => {
+  const service = omitUnusedDestinations(configured);
+  const realservers = service.realservers.map((destination) => buildRealserverSubject(service, destination));
+  return [buildQuorumSubject(service), ...realservers].filter(
+    ({ commands }) => commands.up !== null || commands.down !== null,
+  );
+});
 
 export function formatRealserverName(service: string, realserver: string): string {
   return `${realserver} of ${service}`;

@@ -3,9 +3,11 @@
  * updated directors get their previous configuration back. After the last stage, the whole cluster is verified.
  */
 
+import { formatCount } from '../../../model/input-limits.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { type PathSample, SAMPLE_PATHS, samplePaths } from '../verify/path-sample.ts';
 import { findPreviousService, findRegressions } from '../verify/regressions.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
@@ -27,6 +29,7 @@ export class ApplyVerifier {
   readonly access: ClusterAccess;
   readonly #isForced: boolean;
   #baseline: ApplyBaseline | null = null;
+  #sample: PathSample | undefined;
   #history: ChangeHistory = {};
   #factsBefore = new Map<HostRun, HostFacts>();
   /**
@@ -47,12 +50,18 @@ export class ApplyVerifier {
     return this.#result;
   }
 
-  /** Records the state before the change. @param changing - the directors that the apply will change */
-  async takeBaseline(run: Run, changing: readonly HostRun[]): Promise<boolean> {
+  /** Records the state before the change. @param hosts - the hosts that the apply will change */
+  async takeBaseline(run: Run, hosts: readonly HostRun[]): Promise<boolean> {
+    const changing = hosts.filter(isDirector);
+    const changedHosts = new Set(hosts.map(({ target }) => target.wanted.host));
     this.#factsBefore = new Map(run.hosts.map((host) => [host, host.facts]));
     return this.#reportErrors(run, changing[0] ?? run.hosts[0], async () => {
       const views = await readDirectors(this.access);
-      this.#baseline = changing.length === 0 ? null : await takeBaseline(this.access, views, run.shared);
+      this.#baseline = changing.length === 0 ? null : await takeBaseline(this.access, views, run.shared, changedHosts);
+      // A director without a baseline gets its whole table anew.
+      this.#sample =
+        this.#baseline?.sample ??
+        samplePaths(this.access.config.services, (_service, { name }) => changing.length > 0 || changedHosts.has(name));
       const isFirstApply = views.every(({ state }) => state === null);
       const previous = this.#baseline?.config ?? (isFirstApply ? { services: [] } : this.access.config);
       const added = this.access.config.services.filter(
@@ -164,7 +173,10 @@ export class ApplyVerifier {
       ]);
     };
     const untested = directors.filter((name) => this.#pathResults.get(name)?.conditions !== describeConditions(name));
-    const findings = await verifyClusterPaths(this.access, { directors: untested });
+    const count = this.#sample?.tested ?? 0;
+    for (const host of count > SAMPLE_PATHS ? run.hosts : [])
+      if (untested.includes(host.target.wanted.host)) reportActivity(run, host, `testing ${formatCount(count)} paths`);
+    const findings = await verifyClusterPaths(this.access, { directors: untested, views }, this.#sample);
     for (const name of untested) {
       const own = findings.filter(({ director }) => director === name);
       this.#pathResults.set(name, { conditions: describeConditions(name), findings: own });

@@ -82,7 +82,7 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
       () =>
         verifier.takeBaseline(
           run,
-          changing.filter((host) => hasPendingChanges(run, host)),
+          selected.filter((host) => hasPendingChanges(run, host)),
         ),
     ],
     ['realservers', () => prepareHosts(run, changing, others)],

@@ -4,11 +4,10 @@ import type { Config } from '../../../model/config/config.ts';
 import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countServingRoles } from '../../../model/status/external-vips.ts';
-import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
-import { quote } from '../../transport/shell/quote.ts';
 import type { ClusterContext } from '../plan/plan.ts';
-import { parseRunningConfig } from '../plan/plan-single-service.ts';
 import { SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { getIntactConfig, readConfigFile } from '../running-config.ts';
+import { findAffectedPaths, type PathSample, samplePaths } from '../verify/path-sample.ts';
 import type { Baseline } from '../verify/regressions.ts';
 import { type Verification, verifyState } from '../verify/state-verification.ts';
 import { type ClusterAccess, verifyClusterPaths } from '../verify/verify-cluster.ts';
@@ -23,6 +22,8 @@ export interface PreviousConfig {
 export interface ApplyBaseline extends Baseline {
   /** null if the configuration file could not be read. `config` is then only an approximation. */
   readonly previous: PreviousConfig | null;
+  /** The paths to test. They must be the same after the change, so that an old fault is not taken for a new one. */
+  readonly sample: PathSample;
 }
 
 /**
@@ -33,6 +34,7 @@ export async function takeBaseline(
   access: ClusterAccess,
   views: Verification['views'],
   shared: ClusterContext,
+  changedHosts: ReadonlySet<string>,
 ): Promise<ApplyBaseline | null> {
   const running = views.flatMap(({ director, state }) => (state?.config.hash ? [{ director, state }] : []));
   const reference = chooseReference(running, shared.configHash);
@@ -46,11 +48,14 @@ export async function takeBaseline(
   const directors = running.flatMap(({ director, state }) =>
     state.config.hash === hash && !isAhead(state) ? [director] : [],
   );
-  const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors });
+  const isAffected = exact === null ? () => true : findAffectedPaths(exact, access.config, changedHosts);
+  const sample = samplePaths(access.config.services, isAffected);
+  const paths = config.services.length === 0 ? [] : await verifyClusterPaths(access, { directors, views }, sample);
   if (restartsSyncDaemons(config, access.config)) await (access.time ?? SYSTEM_POLL_CLOCK).pause(SYNC_FLUSH_MS);
   return {
     config,
     previous: exact === null ? null : { config, hash, generation },
+    sample,
     views,
     directors,
     findings: [...verifyState(config, views), ...paths],
@@ -108,9 +113,8 @@ async function readConfig(
   director: string,
   { digest }: ClusterContext,
 ): Promise<Config | null> {
-  const step = { name: 'configuration', text: `cat ${quote(AGENT_PATHS.config)}` };
-  const result = await connections.get(director)?.runScript([step], signal ? { signal } : {});
-  return parseRunningConfig(result?.steps[0]?.stdout ?? '', digest);
+  const connection = connections.get(director);
+  return connection ? getIntactConfig(await readConfigFile(connection, signal ? { signal } : {}), digest) : null;
 }
 
 function keepRunningServices(config: Config, { ipvs }: AgentState): Config {

@@ -1,11 +1,16 @@
 /** Returns directors to their previous configuration after a change has failed its verification. */
 import type { Config } from '../../../model/config/config.ts';
-import { renderAgentConfigFile, serializeAgentConfig } from '../../host/desired/agent-config.ts';
+import {
+  renderAgentConfigFile,
+  serializeAgentConfig,
+  serializeConfigChanges,
+  serializeConfigForHash,
+} from '../../host/desired/agent-config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { STOP_AGENT } from '../../host/operations/agent-removal.ts';
-import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
+import { AGENT_STEP, buildAgentRequest, renderChangesFor } from '../../host/operations/agent-service.ts';
 import { type Change, runCommand } from '../../host/operations/host-operation-interface.ts';
 import { buildReleaseHoldsCommand, listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 import { preserveSysctls } from '../plan/plan-single-service.ts';
@@ -44,7 +49,11 @@ export async function restoreDirector(
   const wanted = { ...preserveSysctls(desired, factsBefore), identity };
   const earlierRun = { ...run, shared: { ...run.shared, configHash: hash, generation } };
   const earlierHost = { ...host, target: { ...host.target, wanted } };
-  const file = renderAgentConfigFile(serializeAgentConfig(previous, name), hash, generation);
+  const base = run.shared.digest(serializeConfigForHash(config));
+  const configChanges = [{ base, hash, text: serializeConfigChanges(previous, config) }];
+  const file =
+    renderChangesFor(name, host.facts, { configChanges, configHash: hash, generation }) ??
+    renderAgentConfigFile(serializeAgentConfig(previous, name), hash, generation);
   const request = { name: AGENT_STEP, commands: [buildAgentRequest('PUT', '/v1/config/restore', file)] };
   const change: Change = { sign: '~', what: `configuration, generation ${generation}`, why: WHY };
   const isRestored =

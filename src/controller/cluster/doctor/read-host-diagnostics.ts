@@ -36,7 +36,7 @@ export async function readDiagnostics(
   });
   try {
     const step = { name: diagnosticsFact.name, text: diagnosticsFact.script(query) };
-    const [result] = (await connection.runScript([step], { timeoutMs: TIMEOUT_MS })).steps;
+    const [result] = (await connection.runScript([step], { timeoutMs: TIMEOUT_MS, cutsOutput: true })).steps;
     if (result?.exitCode !== 0) return fail(`a command failed: ${result?.stderr.trim().slice(0, 200) || 'no message'}`);
     if (result.truncated) return fail('the output is too long');
     const value = diagnosticsFact.parse(result.stdout);

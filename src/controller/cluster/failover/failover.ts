@@ -16,16 +16,12 @@ import {
   NEW_HAND_OVER,
   updateHandOverProgress,
 } from '../../../model/status/planned-failover-progress.ts';
-import {
-  type Endpoint,
-  type EstablishedConnections,
-  findUnsyncedConnections,
-} from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { formatInstanceNames, listParts } from './batch-moves.ts';
 import type { FailoverMove } from './failover-move.ts';
+import { createUnsyncedCounter, type UnsyncedCount } from './unsynced-connections.ts';
 
 /**
  * How long to wait for the chosen BACKUP to become MASTER. This timeout does not apply while the old MASTER reports
@@ -50,8 +46,8 @@ const SYNC_POLL_MS = 500;
 /** Time for the last buffered sync messages of the old MASTER to reach the successor. */
 const SYNC_FLUSH_MS = 2_500;
 const CONNECTIONS_POLL_MS = 1_000;
-/** Keeps the pattern that searches the connection table short. */
-const MAX_SUSPECTS = 100;
+
+const ALL_SYNCED: UnsyncedCount = { count: 0, isEstimate: false };
 
 export interface HandOverOptions {
   readonly move: FailoverMove;
@@ -67,7 +63,7 @@ export interface HandOverOptions {
    */
   readonly waitMs: number;
   /** Asks whether to continue with a hand-over that would lose this many NAT connections. */
-  readonly mayLose: (connections: number) => Promise<boolean>;
+  readonly mayLose: (connections: number, isEstimate: boolean) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
   /**
@@ -77,14 +73,17 @@ export interface HandOverOptions {
   readonly time?: PollClock;
 }
 
+interface Counts {
+  readonly lost: number;
+  /** Set if `lost` or `left` comes from the kernel's counters, because the connections could not be listed. */
+  readonly estimated?: true;
+}
+
 export type HandOverResult =
-  /**
-   * The hand-over succeeded. `left` is the number of connections that only the old MASTER has. `left` is null if these
-   * connections were not counted or were too many to list.
-   */
-  | { readonly outcome: 'done'; readonly seconds: number; readonly left: number | null; readonly lost: number }
+  /** The hand-over succeeded. `left` is the number of connections that only the old MASTER has, or null if not counted. */
+  | ({ readonly outcome: 'done'; readonly seconds: number; readonly left: number | null } & Counts)
   /** The hand-over would lose connections and the operator did not accept this loss, so nothing was changed. */
-  | { readonly outcome: 'refused'; readonly lost: number }
+  | ({ readonly outcome: 'refused' } & Counts)
   | { readonly outcome: 'failed'; readonly message: string };
 
 /**
@@ -93,14 +92,18 @@ export type HandOverResult =
  */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
   const { move, mayLose } = options;
-  const lost = move.translated.length === 0 ? 0 : await waitForConnectionSync(options);
-  if (lost > 0 && !(await mayLose(lost))) return { outcome: 'refused', lost };
+  const lost = move.translated.length === 0 ? ALL_SYNCED : await waitForConnectionSync(options);
+  const toCounts = (left?: UnsyncedCount): Counts => ({
+    lost: lost.count,
+    ...((lost.isEstimate || left?.isEstimate) && { estimated: true }),
+  });
+  if (lost.count > 0 && !(await mayLose(lost.count, lost.isEstimate))) return { outcome: 'refused', ...toCounts() };
   const releaseHolds = await holdOtherBackups(options);
   try {
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
-    const left = options.waitMs > 0 ? await waitForRelayedConnections(options) : null;
-    return { outcome: 'done', seconds: transfer.seconds, left, lost };
+    const left = options.waitMs > 0 ? await waitForRelayedConnections(options) : undefined;
+    return { outcome: 'done', seconds: transfer.seconds, left: left?.count ?? null, ...toCounts(left) };
   } finally {
     await releaseHolds();
   }
@@ -109,35 +112,20 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
 /**
  * Waits for NAT connections to be synced to the next MASTER. A connection that is not synced is lost, because
  * realservers send their replies to the gateway address, which also moves to the next MASTER.
- * @returns the number of connections that are still not synced
+ * @returns the connections that are still not synced
  */
-function waitForConnectionSync({ move, directors, doing, time }: HandOverOptions): Promise<number> {
+function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount> {
+  const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
-  const read = async (): Promise<number> => {
-    const [onOldMaster, onSuccessor] = await listConnectionsOnBoth(old, successor, move.translated);
-    // If a connection list is truncated or unreadable, the two directors cannot be compared. Then assume that none of
-    // the old MASTER's connections has been synced.
-    return onOldMaster.isWhole
-      ? findUnsyncedConnections(onSuccessor.isWhole ? onSuccessor : NO_CONNECTIONS, onOldMaster, []).length
-      : Math.max(onOldMaster.connections.size, countNatConnections(await old.state()));
-  };
-  const onWait = (count: number) =>
-    doing(move.to, `waiting for ${formatConnectionCount(count)} to sync from ${move.from}`);
   return pollUntil({
     time,
     intervalMs: SYNC_POLL_MS,
     timeoutMs: SYNC_TIMEOUT_MS,
-    read,
-    isDone: (count) => count === 0,
-    onWait,
+    read: createUnsyncedCounter({ old, successor, listeners: move.translated, time }),
+    isDone: ({ count }) => count === 0,
+    onWait: ({ count, isEstimate }) =>
+      doing(move.to, `waiting for ${formatConnectionCount(count, isEstimate)} to sync from ${move.from}`),
   });
-}
-
-/** Counts the established connections of all NAT services, from the counters of the IPVS table. */
-function countNatConnections({ ipvs }: AgentState): number {
-  return ipvs.services
-    .flatMap(({ destinations }) => destinations)
-    .reduce((sum, { forward, active }) => sum + (forward === 'nat' ? active : 0), 0);
 }
 
 /**
@@ -207,47 +195,29 @@ function describeSuccessorState(state: AgentState, name: string): string {
 /**
  * Waits after a hand-over until IPVS has synced the old MASTER's connections to the new MASTER. Until then, the new
  * MASTER forwards their packets to the old MASTER.
- * @returns the number of connections that are still not synced, or null if they cannot be listed
+ * @returns the connections that are still not synced, or undefined if they cannot be counted
  */
-async function waitForRelayedConnections(options: HandOverOptions): Promise<number | null> {
+async function waitForRelayedConnections(options: HandOverOptions): Promise<UnsyncedCount | undefined> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
-  let unsyncedConnections: readonly string[] | undefined;
-  const read = async (): Promise<number | null> => {
-    const [onOldMaster, onSuccessor] =
-      move.relayed.length === 0
-        ? [NO_CONNECTIONS, NO_CONNECTIONS]
-        : await listConnectionsOnBoth(old, successor, move.relayed, unsyncedConnections);
-    if (!onOldMaster.isWhole || !onSuccessor.isWhole) return null;
-    unsyncedConnections = intersectWithPrevious(
-      findUnsyncedConnections(onSuccessor, onOldMaster, oldAddresses),
-      unsyncedConnections,
-    );
-    if (unsyncedConnections.length === 0) await endRelay(options);
-    return unsyncedConnections.length;
-  };
-  const onWait = (left: number | null): void =>
-    doing(
-      move.to,
-      `relaying ${formatConnectionCount(left ?? 0)} to ${move.from} until ${left === 1 ? 'it is' : 'they are'} synced`,
-    );
-  const isDone = (left: number | null): boolean => !left || stopping();
-  return pollUntil({ time, intervalMs: CONNECTIONS_POLL_MS, timeoutMs: waitMs, read, isDone, onWait });
+  const count = createUnsyncedCounter({ old, successor, listeners: move.relayed, oldAddresses, time });
+  const left = await pollUntil({
+    time,
+    intervalMs: CONNECTIONS_POLL_MS,
+    timeoutMs: waitMs,
+    read: () => (move.relayed.length === 0 ? ALL_SYNCED : count()),
+    isDone: (unsynced) => unsynced.count === 0 || unsynced.isUnknown || stopping(),
+    onWait: (unsynced) =>
+      doing(
+        move.to,
+        `relaying ${formatConnectionCount(unsynced.count, unsynced.isEstimate)} to ${move.from} until ${unsynced.count === 1 ? 'it is' : 'they are'} synced`,
+      ),
+  });
+  // An estimate can miss a few connections, so the agents then end the relay themselves.
+  if (left.count === 0 && !left.isEstimate) await endRelay(options);
+  return left.isUnknown ? undefined : left;
 }
-
-/**
- * Keeps only the connections that were also unsynced at every earlier poll. This filters out connections that have just
- * closed on the new MASTER. They look unsynced, because the old MASTER lists them until the sync message about the
- * close arrives.
- */
-function intersectWithPrevious(now: readonly string[], before: readonly string[] | undefined): readonly string[] {
-  if (before === undefined) return now;
-  const previous = new Set(before);
-  return now.filter((candidate) => previous.has(candidate));
-}
-
-const NO_CONNECTIONS: EstablishedConnections = { connections: new Map(), isWhole: true };
 
 /**
  * Ends the last phase of a hand-over, in which the new MASTER forwards unsynced connections to the old MASTER. Both
@@ -270,27 +240,8 @@ function ignoreHostError(error: unknown): void {
   if (!(error instanceof HostError)) throw error;
 }
 
-/**
- * @param suspects - connections that count as synced even if they are closed on the successor. If a connection closes
- * during the hand-over, the sync messages of the two directors can cross. The old MASTER then lists it as established
- * for the whole TCP timeout.
- */
-async function listConnectionsOnBoth(
-  old: DirectorAgent,
-  successor: DirectorAgent,
-  listeners: readonly Endpoint[],
-  suspects: readonly string[] = [],
-) {
-  // List the connections of the old MASTER first, and then those of the new MASTER. In the reverse order, a connection
-  // that starts between the two queries would wrongly count as unsynced.
-  const onOldMaster = await old.established({ listeners });
-  const named = new Set(suspects.slice(0, MAX_SUSPECTS));
-  const evenIfClosed = new Map([...onOldMaster.connections].filter(([key]) => named.has(key)));
-  return [onOldMaster, await successor.established({ listeners, evenIfClosed })] as const;
-}
-
-export function formatConnectionCount(count: number): string {
-  return `${count} connection${count === 1 ? '' : 's'}`;
+export function formatConnectionCount(count: number, isEstimate = false): string {
+  return `${isEstimate ? 'an estimated ' : ''}${count} connection${count === 1 ? '' : 's'}`;
 }
 
 function toFailedResult(message: string): Extract<HandOverResult, { outcome: 'failed' }> {

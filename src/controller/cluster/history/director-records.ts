@@ -1,7 +1,5 @@
 /** Reads and writes what a director has recorded: its configuration, its history and its change log. */
-import { type Config, configSchema } from '../../../model/config/config.ts';
-import { describeConfig } from '../../../model/config/describe/describe-config.ts';
-import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import type { Config } from '../../../model/config/config.ts';
 import type { Digest } from '../../host/desired/managed-file.ts';
 import { fileContentsFact } from '../../host/facts/file-contents.ts';
 import { runCommand } from '../../host/operations/host-operation-interface.ts';
@@ -12,7 +10,7 @@ import type { Step } from '../../transport/shell/script-step-types.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { CONFIG_LOG_SCRIPT, findConfigAuthor, type LoggedRun } from '../host-change-log.ts';
 import { HostError } from '../host-failure.ts';
-import { parseRunningConfig } from '../plan/plan-single-service.ts';
+import { type ConfigFile, getIntactConfig, isUsableConfig, prepareConfigRead } from '../running-config.ts';
 import {
   getEntryFileName,
   type HistoryEntry,
@@ -51,18 +49,19 @@ export interface DirectorRecords<Entry extends HistoryHeader = HistoryHeader> {
  * @throws if the connection fails
  */
 export async function readRecords(director: string, connection: Connection, digest: Digest): Promise<DirectorRecords> {
-  const path = quote(AGENT_PATHS.config);
-  const [file = '', heads = '', log = ''] = await runScript(director, connection, [
-    { name: 'configuration', text: `[ ! -e ${path} ] || { echo; cat ${path} 2>/dev/null; }\n:` },
+  const { step, parse } = prepareConfigRead(connection);
+  const [printed = '', heads = '', log = ''] = await runScript(director, connection, [
+    step,
     { name: 'history', text: `head -v -n 1 ${HISTORY_FOLDER}/*.yaml 2>/dev/null\n:` },
     { name: 'change log', text: CONFIG_LOG_SCRIPT },
   ]);
-  const running = parseConfigFile(file, log, digest);
+  const file = parse(printed);
+  const running = toRunningConfig(file, log, digest);
   const parsed = Object.entries(fileContentsFact.parse(heads)).map(([entryPath, head]) => {
     const name = entryPath.slice(HISTORY_FOLDER.length + 1);
     return { name, entry: parseEntryHeader(name, head) };
   });
-  return { director, running, hasUnreadableConfig: running === null && file !== '', ...splitEntries(parsed) };
+  return { director, running, hasUnreadableConfig: running === null && file.exists, ...splitEntries(parsed) };
 }
 
 /**
@@ -98,17 +97,10 @@ function splitEntries<Entry extends HistoryHeader>(
   };
 }
 
-function parseConfigFile(file: string, log: string, digest: Digest): RunningConfig | null {
-  const config = parseRunningConfig(file, digest);
-  if (config === null || !configSchema.safeParse(config).success) return null;
-  try {
-    // The schema leaves the fields unchecked that the agent does not use. Describing them fails if they are malformed.
-    describeConfig(config);
-  } catch {
-    return null;
-  }
-  const { generation, hash } = JSON.parse(file) as Pick<RunningConfig, 'generation' | 'hash'>;
-  if (!Number.isSafeInteger(generation) || generation < 0) return null;
+function toRunningConfig(file: ConfigFile, log: string, digest: Digest): RunningConfig | null {
+  const config = getIntactConfig(file, digest);
+  const { generation = -1, hash = '' } = file;
+  if (config === null || !isUsableConfig(config) || !Number.isSafeInteger(generation) || generation < 0) return null;
   return { generation, hash, config, logged: findConfigAuthor(log, generation) };
 }
 

@@ -72,11 +72,16 @@ export function parseEntryHeader(name: string, content: string): z.infer<typeof 
   }
 }
 
+/** For a longer text the checksum must do, because each apply reads all entries, and parsing them would take seconds. */
+const MAX_PARSED_LENGTH = 20_000;
+
 export function parseEntryFile(name: string, content: string, digest: Digest): HistoryEntry | UnreadableEntry {
   const header = parseEntryHeader(name, content);
   if ('problem' in header) return header;
   const { checksum, ...fields } = header;
   const text = content.slice(content.indexOf('\n') + 1);
   if (digest(text) !== checksum) return { problem: 'it was truncated or edited' };
-  return isYamlDocument(text) ? { ...fields, text } : { problem: 'it is not a YAML document' };
+  return text.length > MAX_PARSED_LENGTH || isYamlDocument(text)
+    ? { ...fields, text }
+    : { problem: 'it is not a YAML document' };
 }

@@ -79,6 +79,10 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
     mayLose: async () => false,
   });
   if (result.outcome === 'done') for (const caveat of move.caveats ?? []) options.warn(caveat);
+  if (result.outcome === 'done' && result.estimated)
+    options.warn(
+      `the connections of ${move.from} could not be listed, so only the counters show what ${move.to} knows`,
+    );
   const why = describeIncompleteHandOver(result, move.to);
   return why === null
     ? null
@@ -90,8 +94,11 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
 
 function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {
   if (result.outcome === 'failed') return result.message;
-  if (result.outcome === 'refused') return `a failover would lose ${formatConnectionCount(result.lost)} (NAT)`;
-  return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${to}` : null;
+  if (result.outcome === 'refused')
+    return `a failover would lose ${formatConnectionCount(result.lost, result.estimated)} (NAT)`;
+  return (result.left ?? 0) > 0
+    ? `${formatConnectionCount(result.left ?? 0, result.estimated)} not yet synced to ${to}`
+    : null;
 }
 
 function listMasterInstances(views: readonly DirectorView[], director: string): string[] {

@@ -46,7 +46,9 @@ export async function withTemporaryProgram<Result>(
  * @throws TrialError if the command fails, or ConnectionFailure
  */
 export async function runOrThrow(connection: Connection, command: Command): Promise<string> {
-  const { steps, failed } = await connection.runScript([{ name: 'verification', commands: [command] }]);
+  const { steps, failed } = await connection.runScript([{ name: 'verification', commands: [command] }], {
+    cutsOutput: true,
+  });
   if (failed) throw new TrialError(extractErrorCause(failed.stderr));
   if (steps[0]?.truncated) throw new TrialError('the output is too large');
   return steps[0]?.stdout ?? '';

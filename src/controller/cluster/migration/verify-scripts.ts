@@ -91,7 +91,7 @@ const FIRST_WEIGHT_EXIT_CODE = 2;
 async function runOnce({ connection, facts }: ScriptVerification, script: TimedScript): Promise<TrialResult> {
   const command = { ...script, environment: script.address === null ? {} : { LVS_ADDRESS: script.address } };
   const timeoutMs = script.timeoutMs + TRIAL_MARGIN_MS;
-  const { steps } = await connection.runScript([buildTrialStep(command, facts)], { timeoutMs });
+  const { steps } = await connection.runScript([buildTrialStep(command, facts)], { timeoutMs, cutsOutput: true });
   const result = parseTrialResult(command, steps[0] ?? { stdout: '' });
   const isWeight = script.setsWeight && result.outcome === 'failed' && (result.exitCode ?? 0) >= FIRST_WEIGHT_EXIT_CODE;
   return isWeight ? { outcome: 'passed' } : result;

@@ -8,6 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { describeConfig } from '../../../model/config/describe/describe-config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
 import { isSettings, type Setting } from '../../../model/config/describe/setting.ts';
+import { serializeService } from '../../host/desired/agent-config.ts';
 import { createRedactor } from '../find-secrets.ts';
 import { applyRenames, findRenames } from './renames.ts';
 import { diffSettings, formatSetting, type SettingDifference } from './setting-differences.ts';
@@ -41,7 +42,7 @@ const ENTRY_WORDS: ReadonlyMap<string, string> = new Map([
 export function listClusterChanges(running: Config | null, wanted: Config): ClusterChange[] {
   const renames = running === null ? [] : findRenames(running, wanted);
   const before = running === null ? omitEntries(wanted) : applyRenames(running, renames);
-  const differences = diffSettings(describeConfig(before), describeConfig(wanted));
+  const differences = diffSettings(describeWithout(before, wanted), describeWithout(wanted, before));
   const changes: ClusterChange[] = [
     ...renames.map(({ section, from, to }) => ({
       sign: '~' as const,
@@ -62,6 +63,15 @@ export function listClusterChanges(running: Config | null, wanted: Config): Clus
 
 /** A secret of at least this length is also hidden under other keys. A shorter one would match names. */
 const MIN_REDACTED_LENGTH = 8;
+
+/** Describes a configuration without the services that the other one has unchanged. */
+function describeWithout(config: Config, other: Config): ReturnType<typeof describeConfig> {
+  const unchanged = new Set(other.services.map(serializeService));
+  return describeConfig({
+    ...config,
+    services: config.services.filter((own) => !unchanged.has(serializeService(own))),
+  });
+}
 
 function omitEntries(config: Config): Config {
   return {

@@ -63,11 +63,13 @@ export function planCluster(
 }
 
 /** Returns the configuration as the agents get it. During a migration, it differs from the topology. */
-function findWantedConfig({ hostSnapshots, shared }: ClusterSnapshot): Config | null {
-  const configs = hostSnapshots.flatMap(({ target: { wanted } }) =>
-    wanted.director === null ? [] : [(JSON.parse(wanted.director.configText) as { config: Config }).config],
-  );
-  return configs.find((config) => shared.digest(serializeConfigForHash(config)) === shared.configHash) ?? null;
+function findWantedConfig({ config, hostSnapshots, shared }: ClusterSnapshot): Config | null {
+  const directors = hostSnapshots.flatMap(({ target: { wanted } }) => wanted.director ?? []);
+  const hasHash = (candidate: Config): boolean =>
+    shared.digest(serializeConfigForHash(candidate)) === shared.configHash;
+  if (directors.length > 0 && hasHash(config))
+    return { ...JSON.parse(serializeConfigForHash({ ...config, services: [] })), services: config.services };
+  return directors.map(({ configText }) => (JSON.parse(configText) as { config: Config }).config).find(hasHash) ?? null;
 }
 
 function compareWithRunning(records: readonly DirectorRecords[], wanted: Config, wantedHash: string): RunningPlan[] {

@@ -5,7 +5,7 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
+import { serializeConfigChanges, serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts, listClusterAddresses } from '../../host/desired/compute-desired-state.ts';
 import { buildMixedConfig } from '../../host/desired/keepalived-peer-config.ts';
@@ -88,6 +88,11 @@ export function buildClusterSnapshot(
   const shared: ClusterContext = {
     digest,
     configHash,
+    configChanges: [...new Set(running)].map((old) => ({
+      base: digest(serializeConfigForHash(old)),
+      hash: configHash,
+      text: serializeConfigChanges(config, old),
+    })),
     releases,
     firewall: config.firewall,
     generation: chooseGeneration(readings, configHash, length, nowSeconds),

@@ -5,28 +5,14 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { areOverlapping } from '../../../model/config/listeners.ts';
-import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
-import { type Digest, MANAGED_PATHS } from '../../host/desired/managed-file.ts';
+import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { omitOtherShares } from '../../host/operations/cluster-shares.ts';
 
 /** The reason why a service cannot be applied on its own. */
 export interface SingleServiceProblem {
   readonly problem: string;
-}
-
-/**
- * Parses a director's configuration file. Returns null if the file is invalid, or if the configuration does not match
- * the hash stored in the file.
- */
-export function parseRunningConfig(text: string, digest: Digest): Config | null {
-  try {
-    const { config, hash } = JSON.parse(text) as { config: Config; hash: string };
-    return digest(serializeConfigForHash(config)) === hash ? config : null;
-  } catch {
-    return null;
-  }
 }
 
 export function mergeSingleService(running: Config, topology: Config, name: string): Config | SingleServiceProblem {

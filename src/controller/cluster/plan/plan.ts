@@ -8,15 +8,16 @@ import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
 import { listCommandWarnings } from '../../host/operations/command-preconditions.ts';
 import { listConflictWarnings, listMissingRipWarnings } from '../../host/operations/conflict-warnings.ts';
-import { listConnectionTableWarnings } from '../../host/operations/connection-table-warnings.ts';
+import { listConnectionTableWarnings } from '../../host/operations/connection-table-size.ts';
 import { listFirewallWarnings } from '../../host/operations/firewall/messages.ts';
 import { type HostChanges, planHostChanges } from '../../host/operations/host-changes.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
 import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
-import { type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
+import { buildDesiredFiles, type FileChange, listFileChanges } from '../../host/operations/managed-files.ts';
 import { checkPreconditions } from '../../host/operations/preconditions.ts';
 import { checkPrograms } from '../../host/operations/required-programs.ts';
 import { listUnnamedShareWarnings } from '../../host/operations/share-conflicts.ts';
+import { checkFileSizes } from '../../host/operations/size-preconditions.ts';
 import { listSysctlFileWarnings } from '../../host/operations/sysctl-conflicts.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
@@ -58,6 +59,7 @@ export type FirewallMode = 'manage' | 'check' | 'ignore';
 export interface ClusterContext {
   readonly digest: OperationContext['digest'];
   readonly configHash: string;
+  readonly configChanges?: OperationContext['configChanges'];
   readonly generation: number;
   readonly exchange: OperationContext['exchange'];
   readonly pins: readonly Pin[];
@@ -124,6 +126,7 @@ function planHost(
   const problems = [
     ...checkPrograms(wanted, snapshot.facts, context.release),
     ...checkPreconditions(wanted, snapshot.facts, shared.firewall),
+    ...checkFileSizes(buildDesiredFiles(wanted, snapshot.facts, context)),
     ...findReleaseProblem(wanted, snapshot.facts, shared),
     ...(wanted.director ? listPinProblems(shared.pins) : []),
     ...[clocks.get(wanted.host) ?? []].flat(),
@@ -163,6 +166,7 @@ export function buildHostContext({ system }: HostFacts, shared: ClusterContext):
   return {
     digest,
     configHash,
+    configChanges: shared.configChanges,
     generation,
     exchange,
     pinned: pins.length > 0,

@@ -25,11 +25,13 @@ export function findRemovals(config: Config, states: readonly AgentState[]): Rem
   const running = new Map(services.map((service) => [service.name, service]));
   const removed: string[] = [];
   const emptied: string[] = [];
+  const entries = Map.groupBy(services, ({ name }) => name);
+  const byName = new Map(config.services.map((service) => [service.name, service]));
+  const byListener = new Map(
+    config.services.flatMap((service) => listListenerKeys(service).map((key) => [key, service] as const)),
+  );
   for (const { name, hasRealservers } of running.values()) {
-    const listeners = services.filter((service) => service.name === name).flatMap((service) => service.listener);
-    const wanted = config.services.find(
-      (service) => service.name === name || listListenerKeys(service).some(isIn(listeners)),
-    );
+    const wanted = byName.get(name) ?? entries.get(name)?.flatMap(({ listener }) => byListener.get(listener) ?? [])[0];
     if (wanted === undefined) removed.push(`service ${name}`);
     else if (hasRealservers && !wanted.realservers.some(({ weight }) => weight > 0))
       emptied.push(`the last realserver of service ${name}`);
@@ -48,13 +50,13 @@ interface RunningListener {
 
 /** Lists the IPVS services on a director that lvsctl manages, one entry for each VIP and port or firewall mark. */
 function listRunningListeners({ ipvs, checks }: AgentState): RunningListener[] {
+  const checked = new Set(checks.map(({ service }) => service));
   return ipvs.services.flatMap(({ name, protocol, address, port, mark, destinations }) => {
     if (name === null) return [];
     // A realserver with failing health checks may be missing from the IPVS table. A service that has health checks
     // therefore also counts as having realservers.
     const hasRealservers =
-      destinations.some((destination) => destination.name !== null && destination.weight > 0) ||
-      checks.some(({ service }) => service === name);
+      destinations.some((destination) => destination.name !== null && destination.weight > 0) || checked.has(name);
     return [{ name, listener: mark === null ? `${protocol} ${address} ${port}` : `mark ${mark}`, hasRealservers }];
   });
 }
@@ -63,8 +65,4 @@ function listListenerKeys({ mark, listen }: ServiceConfig): string[] {
   return mark === null
     ? listen.map(({ protocol, address, port }) => `${protocol} ${address} ${port}`)
     : [`mark ${mark}`];
-}
-
-function isIn(known: readonly string[]): (item: string) => boolean {
-  return (item) => known.includes(item);
 }

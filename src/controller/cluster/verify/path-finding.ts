@@ -9,9 +9,11 @@ import type { VerificationFinding } from '../../../model/status/verification.ts'
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
 import type { HostAddress } from '../../host/facts/network.ts';
 import type { HostReader } from './path-host-reader.ts';
+import { indexServices, listServiceChecks } from './service-lookup.ts';
 
 export type PathCode =
   | 'path.not_tested'
+  | 'path.sampled'
   | 'path.probe_unsupported'
   | 'path.probe_skipped'
   | 'path.probe_failed'
@@ -40,6 +42,8 @@ export interface PathContext {
   readonly state: AgentState;
   /** The services to test, each with only the realservers to test. */
   readonly services: readonly ServiceConfig[];
+  /** The services whose clients are watched, if `services` is only a sample of them. */
+  readonly watchedServices?: readonly ServiceConfig[];
   /** Whether the caller has named the realservers. They must then work even if they are drained. */
   readonly areNamed: boolean;
   /** Whether handshakes that failed before the verification began can be a failure. */
@@ -74,10 +78,10 @@ export function rateFault(
   const overrides = state.overrides.filter((override) => override.realserver === name);
   const override = overrides.find((own) => own.service === service) ?? overrides.find((own) => own.service === null);
   const isDrained = findActiveDrain(state, name, service) !== undefined || (override?.weight ?? weight) === 0;
-  const { realservers = [] } = config.services.find((candidate) => candidate.name === service) ?? {};
+  const { realservers = [] } = indexServices(config.services).get(service) ?? {};
   const label = getDestinationLabel({ realservers }, destination);
-  const isDown = state.checks.some(
-    (check) => check.service === service && formatDestinationLabel(check) === label && check.verdict === 'down',
+  const isDown = listServiceChecks(state, service).some(
+    (check) => formatDestinationLabel(check) === label && check.verdict === 'down',
   );
   return areNamed || (!isDrained && !isDown) ? 'failure' : 'warning';
 }

@@ -4,9 +4,10 @@ import type { Config } from '../../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../../model/config/connection-sync.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { toKernelAddress } from '../../../model/ipvs-connection.ts';
+import { parseKernelAddress, toKernelAddress } from '../../../model/ipvs-connection.ts';
 import { type EntryGroup, type HandshakeQuery, handshakeSampleFact } from '../../host/facts/handshake-sample.ts';
 import { type PathContext, type PathProblem, rateFault } from './path-finding.ts';
+import { listServiceChecks } from './service-lookup.ts';
 
 /** Fewer stalled handshakes, or a smaller share of a realserver's connections, are normal on a lossy network. */
 const MIN_STALLED = 3;
@@ -38,7 +39,14 @@ export async function findStalledHandshakes(context: PathContext): Promise<PathP
   const read = (query: Omit<HandshakeQuery, 'ignored'>) =>
     hosts.read(director, handshakeSampleFact, { ignored, ...query });
   const sample = await read({ isComplete: false });
+  if (sample === null) throw new Error('the connection table could not be read in time');
+  // A table that is too large confirms nothing, so the sample then gives a warning.
+  const readAll = async () =>
+    (await read({ isComplete: true, ...(!countsPastTraffic && { delaySeconds: WATCH_SECONDS }) })) ?? [];
   const byRealserver = Map.groupBy(sample, ({ realserver }) => realserver);
+  const stalling = new Set(
+    sample.flatMap(({ state, realserver }) => (state === 'SYN_RECV' ? parseKernelAddress(realserver) : [])),
+  );
   const judge = async (service: ServiceConfig, destination: DestinationConfig): Promise<PathProblem[]> => {
     const { name, address } = destination;
     const own = selectGroups(byRealserver.get(toKernelAddress(address)) ?? [], service, address);
@@ -48,7 +56,7 @@ export async function findStalledHandshakes(context: PathContext): Promise<PathP
     const path = `through ${director} to ${name} (service ${service.name})`;
     const listClients = `ssh ${director} ipvsadm -Lnc | grep SYN_RECV   # shows the clients`;
     if (unserved >= MIN_STALLED) {
-      const all = await read({ isComplete: true, ...(!countsPastTraffic && { delaySeconds: WATCH_SECONDS }) });
+      const all = await readAll();
       const maxAge = countsPastTraffic ? getHealthySeconds(context, service.name, name) : WATCH_SECONDS - 1;
       const failed = countHandshakes(config, selectGroups(all, service, address), maxAge).unserved;
       const message = `${failed} recent TCP handshakes of clients ${path} failed, and none completed`;
@@ -62,14 +70,15 @@ export async function findStalledHandshakes(context: PathContext): Promise<PathP
     const message = `${stalled} of ${total} sampled connections ${path} did not complete the TCP handshake in the last minute. Either some clients get no answer, or this is a SYN flood`;
     return [{ ...subject, code: 'path.handshakes_stalled', severity: 'warning', message, hints: [listClients] }];
   };
-  return (
-    await Promise.all(services.flatMap((service) => service.realservers.map((own) => judge(service, own))))
-  ).flat();
+  const problems = services.flatMap((service) =>
+    service.realservers.filter(({ address }) => stalling.has(address)).map((own) => judge(service, own)),
+  );
+  return (await Promise.all(problems)).flat();
 }
 
 /** Handshakes from before the realserver's checks recovered belong to an outage that is over. */
 function getHealthySeconds({ state }: PathContext, service: string, realserver: string): number {
-  const own = state.checks.filter((check) => check.service === service && check.realserver === realserver);
+  const own = listServiceChecks(state, service).filter((check) => check.realserver === realserver);
   return Math.min(...own.map(({ since }) => (state.at - since) / 1_000));
 }
 

@@ -33,7 +33,7 @@ export async function judgeProbes(context: PathContext, outcome: ProbeOutcome): 
 }
 
 /** Stands in for the results of an agent that cannot probe, so that the realservers are still examined. */
-function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeResult[] {
+export function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeResult[] {
   return services.flatMap(({ name: service, mode, listen, realservers }) =>
     realservers.flatMap(({ name: realserver, address: rip, port: ownPort }) =>
       listen.map(({ protocol, address: vip, port, lastPort }) => {

@@ -21,7 +21,10 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
       guard('the external VIPs', findUnansweredVips(context)),
       guard('the probes', judgeProbes(context, probes)),
       guard('the realservers', judgeRealserverRoutes(omitUnmanagedRealservers(context))),
-      guard('the live connections', findStalledHandshakes(context)),
+      guard(
+        'the live connections',
+        findStalledHandshakes({ ...context, services: context.watchedServices ?? context.services }),
+      ),
     ])
   ).flat();
   const distinct = new Map(problems.map((problem) => [`${problem.service} ${problem.message}`, problem]));

@@ -14,10 +14,14 @@ export function omitUnmanagedRealservers(context: PathContext): PathContext {
 }
 
 /** Says what a probe cannot show, because it comes from a director and not from a client. */
-export function describeUnverifiedSettings({ config, services }: PathContext): PathProblem[] {
+export function describeUnverifiedSettings({
+  config,
+  services,
+  watchedServices = services,
+}: PathContext): PathProblem[] {
   const unmanaged = listUnmanagedRealservers(config);
   // With source NAT, a client's request comes from the director, just as a probe does.
-  const affected = services
+  const affected = watchedServices
     .filter(({ sourceNat }) => sourceNat === undefined)
     .flatMap(({ mode, realservers }) =>
       realservers.filter(({ name }) => unmanaged.includes(name)).map(({ name }) => ({ name, mode })),
@@ -36,7 +40,8 @@ export function explainUnmanagedFailure(context: PathContext, probes: ProbeOutco
   const { code, service, realserver = '' } = problem;
   if (code !== 'path.probe_failed' || !listUnmanagedRealservers(context.config).includes(realserver)) return problem;
   const hints = [`${formatExportCommand(realserver)}   # prints the commands that the owner of ${realserver} must run`];
-  const silent = ('reason' in probes ? [] : probes).find(
+  const all = 'reason' in probes ? [] : probes;
+  const silent = all.find(
     (probe) =>
       probe.service === service &&
       probe.realserver === realserver &&
@@ -45,6 +50,10 @@ export function explainUnmanagedFailure(context: PathContext, probes: ProbeOutco
   );
   const mode = context.services.find(({ name }) => name === service)?.mode;
   if (silent === undefined || mode === 'nat') return { ...problem, hints: [...(problem.hints ?? []), ...hints] };
+  if (all.some((probe) => probe.outcome === 'passed' && probe.realserver === realserver && probe.vip === silent.vip)) {
+    const message = `${problem.message}. The unmanaged realserver ${realserver} answers on other ports of this VIP, so a firewall probably drops this port`;
+    return { ...problem, code: 'path.unmanaged_no_answer', message, hints: problem.hints ?? [] };
+  }
   const lacking = `the VIP ${silent.vip}${mode === 'tun' ? ' or the tunnel' : ''}`;
   const message = `${problem.message}. The unmanaged realserver ${realserver} probably lacks ${lacking}, or its firewall drops the request`;
   return { ...problem, code: 'path.unmanaged_no_answer', message, hints };

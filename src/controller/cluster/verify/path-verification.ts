@@ -5,21 +5,20 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
-import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
-import type { Fact } from '../../host/facts/host-fact-interface.ts';
-import { parseRawHttpResponse } from '../../host/facts/http-response.ts';
-import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
-import { parseAgentError } from '../agent-error.ts';
 import { createDirectorAgent } from '../director-agent.ts';
+import { readConfigFile } from '../running-config.ts';
 import { describeError, type PathContext, type PathProblem, toFinding } from './path-finding.ts';
 import { findStalledHandshakes } from './path-handshakes.ts';
 import { createHostReader, type HostReader } from './path-host-reader.ts';
+import { requestProbes } from './path-probe-requests.ts';
 import type { ProbeOutcome } from './path-probe-rules.ts';
 import { guardRule, judgePaths } from './path-rules.ts';
+import type { PathSample } from './path-sample.ts';
 
 export interface PathVerificationOptions {
   /** The open root connections to directors and realservers, by host name. */
@@ -30,13 +29,14 @@ export interface PathVerificationOptions {
   readonly services?: readonly string[];
   /** The realservers to test. A realserver that is named here must work even if it is drained. The default is all. */
   readonly realservers?: readonly string[];
+  /** The states of the directors, if the caller has just read them. */
+  readonly views?: readonly DirectorView[];
+  /** The paths to leave out, from a sample. The default is none. */
+  readonly omitted?: PathSample['omitted'];
   /** Set by a command that has changed nothing, so that the handshakes of the last minute describe the present. */
   readonly countsPastTraffic?: boolean;
   readonly signal?: AbortSignal;
 }
-
-/** The agent stops its probes after 20 s. A timeout here breaks the connection, so the margin is wide. */
-const PROBE_TIMEOUT_MS = 60_000;
 
 /**
  * Tests the paths. A host that fails or has no connection gives a `not-verified` finding.
@@ -85,9 +85,10 @@ export async function verifyHandshakes(
   skipped: readonly string[],
 ): Promise<VerificationFinding[]> {
   const hosts = createHostReader(connections, signal);
+  const skippedNames = new Set(skipped);
   const findings = views.map(async ({ director, state }) => {
     const own = selectDirectorConfig(config, director);
-    const services = own.services.filter(({ name }) => !skipped.includes(name));
+    const services = own.services.filter(({ name }) => !skippedNames.has(name));
     if (state === null || services.length === 0) return [];
     const rule = findStalledHandshakes({ director, config: own, state, services, areNamed: false, hosts });
     return (await guardRule(director, 'the live connections', rule)).map((problem) => toFinding(director, problem));
@@ -102,25 +103,22 @@ async function probeThrough(
 ): Promise<{ readonly context: PathContext; readonly probes: ProbeOutcome }> {
   const connection = options.connections.get(director);
   if (connection === undefined) throw new Error('lvsctl is not connected to the host');
-  const running = await hosts.read(director, runningConfigFact, null);
-  if (running === null) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
+  const { signal, omitted } = options;
+  const running = (await readConfigFile(connection, signal ? { signal } : {})).config;
+  if (!Array.isArray(running?.services)) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
   const config = selectDirectorConfig(running, director);
-  const services = config.services
-    .map(omitUnusedDestinations)
-    .filter(({ name }) => options.services?.includes(name) ?? true)
-    .map((service) => ({
-      ...service,
-      realservers: service.realservers.filter(({ name }) => options.realservers?.includes(name) ?? true),
-    }))
-    .filter(({ realservers }) => realservers.length > 0);
-  const state = await createDirectorAgent(director, connection, options.signal).state();
-  const probes = services.length === 0 ? [] : await requestProbes(connection, options);
+  const selected = selectPaths(config.services.map(omitUnusedDestinations), options);
+  const services = filterRealservers(selected, (service, name) => !omitted?.get(service)?.has(name));
+  const known = options.views?.find((view) => view.director === director)?.state;
+  const state = known ?? (await createDirectorAgent(director, connection, signal).state());
+  const probes = await requestProbes(connection, services, signal);
   return {
     context: {
       director,
       config,
       state,
       services,
+      watchedServices: selected,
       areNamed: options.realservers !== undefined,
       countsPastTraffic: options.countsPastTraffic,
       hosts,
@@ -129,38 +127,26 @@ async function probeThrough(
   };
 }
 
-/** The request uses the open root shell, because a new SSH channel with its own `sudo` takes a second on a small host. */
-async function requestProbes(
-  connection: Connection,
-  { services, realservers, signal }: PathVerificationOptions,
-): Promise<ProbeOutcome> {
-  try {
-    const request = buildAgentRequest('POST', '/v1/probe', `${JSON.stringify({ services, realservers })}\n`);
-    const limits = { timeoutMs: PROBE_TIMEOUT_MS, ...(signal ? { signal } : {}) };
-    const { steps } = await connection.runScript([{ name: AGENT_STEP, commands: [request] }], limits);
-    return parseProbeResponse(steps[0]?.stdout ?? '');
-  } catch (error) {
-    return { reason: describeError(error) };
-  }
+/** Returns the selected services, each with only the selected realservers. */
+export function selectPaths(
+  services: readonly ServiceConfig[],
+  selection: Pick<PathVerificationOptions, 'services' | 'realservers'>,
+): ServiceConfig[] {
+  const [names, realservers] = [selection.services, selection.realservers].map((list) => list && new Set(list));
+  return filterRealservers(
+    services,
+    (service, name) => (names?.has(service) ?? true) && (realservers?.has(name) ?? true),
+  );
 }
 
-function parseProbeResponse(printed: string): ProbeOutcome {
-  const response = parseRawHttpResponse(printed);
-  if (response?.status === 404) return { reason: 'its agent is too old; lvsctl apply upgrades it' };
-  if (response?.status !== 200) return { reason: `the request to its agent failed: ${parseAgentError(printed)}` };
-  const probes = pathProbeReport.safeParse(JSON.parse(response.body)).data?.probes;
-  return probes ?? { reason: "its agent's response is not understood" };
+function filterRealservers(
+  services: readonly ServiceConfig[],
+  isKept: (service: string, realserver: string) => boolean,
+): ServiceConfig[] {
+  return services
+    .map((service) => ({
+      ...service,
+      realservers: service.realservers.filter(({ name }) => isKept(service.name, name)),
+    }))
+    .filter(({ realservers }) => realservers.length > 0);
 }
-
-const runningConfigFact: Fact<null, Config | null> = {
-  name: 'running configuration',
-  script: () => `cat ${AGENT_PATHS.config} 2>/dev/null || :`,
-  parse(printed) {
-    try {
-      const { config } = JSON.parse(printed) as { config: Config };
-      return Array.isArray(config.services) ? config : null;
-    } catch {
-      return null;
-    }
-  },
-};

@@ -7,7 +7,9 @@ import type { Config } from '../../../model/config/config.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { memoize } from '../../../model/memoize.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { indexServices } from './service-lookup.ts';
 import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 import { showsMissingApplication } from './verdict.ts';
@@ -91,16 +93,21 @@ function awaitsGroupMaster(
   return instance.vips.every(({ address }) => !running.has(address));
 }
 
+const groupByService = memoize((findings: readonly VerificationFinding[]) =>
+  Map.groupBy(findings, ({ service }) => service),
+);
+
 function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
-  const service = update.config.services.find(({ name }) => name === finding.service);
+  const service = indexServices(update.config.services).get(finding.service ?? '');
   if (service === undefined) return false;
   const previous = findPreviousService(baseline.config, service);
   if (hasCode(finding, 'state.external_vip_missing', 'state.external_gateway_elsewhere'))
     return previous !== undefined && losesAddress(baseline, previous, service);
   if (previous === undefined) return isFaultOfNewService(service, finding);
   const references = findReferenceDirectors(baseline, update.director, previous.name);
-  const before = baseline.findings.filter(({ director }) => references.includes(director ?? ''));
-  const inService = before.filter((earlier) => earlier.service === previous.name);
+  const listEarlier = (name: string | null): VerificationFinding[] =>
+    (groupByService(baseline.findings).get(name) ?? []).filter(({ director }) => references.includes(director ?? ''));
+  const inService = listEarlier(previous.name);
   const wasUnusable = inService.some((earlier) =>
     hasCode(earlier, 'state.no_healthy_realserver', 'state.table_not_programmed'),
   );
@@ -114,7 +121,7 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   if (ofRealserver.some(({ code, severity }) => code.startsWith('path.') && severity === 'failure')) return false;
   // If the path could not be probed before and has not changed, the new configuration is not the cause.
   const wasUntested =
-    before.some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
+    listEarlier(null).some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
     ofRealserver.some(({ code }) => code === 'path.probe_skipped');
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
 }
@@ -161,7 +168,7 @@ export function findPreviousService(
     listen.map(({ protocol, address, port }) => `${protocol} ${address} ${port}`);
   const listeners = new Set(listListeners(service));
   return (
-    services.find(({ name }) => name === service.name) ??
+    indexServices(services).get(service.name) ??
     services.find((other) => listListeners(other).some((listener) => listeners.has(listener)))
   );
 }

@@ -10,6 +10,7 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { listServedAddresses } from './external-vip-state.ts';
+import { indexServices, listServiceChecks } from './service-lookup.ts';
 import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 
@@ -63,7 +64,8 @@ function failsCommand(
   const state = views.find(({ director }) => director === finding.director)?.state;
   // If a fault in an instance leaves its VIPs without a director, a finding about the whole cluster says so.
   if (state == null || (finding.service === null && finding.instance !== null)) return false;
-  const services = config.services.filter(({ name }) => finding.service === null || name === finding.service);
+  const services =
+    finding.service === null ? config.services : [indexServices(config.services).get(finding.service) ?? []].flat();
   return services.some(
     (service) => servesClients(config, state, service) && !isNotStarted(service, finding, views, history),
   );
@@ -94,7 +96,7 @@ function isNotStarted(
   // On a port that no check tests, only the path verification notices a missing application.
   if (showsMissingApplication(finding)) return isNew && !checksEveryListener(config);
   if (!hasCode(finding, 'state.no_healthy_realserver')) return false;
-  const checks = views.flatMap(({ state }) => state?.checks.filter(({ service }) => service === name) ?? []);
+  const checks = views.flatMap(({ state }) => (state ? listServiceChecks(state, name) : []));
   const failing = new Set(checks.flatMap(({ realserver, verdict }) => (verdict === 'down' ? [realserver] : [])));
   if (failing.size === 0 || views.some(({ state }) => state !== null && hasHealthyRealserver(state, name)))
     return false;
@@ -106,8 +108,8 @@ export function showsMissingApplication({ code }: VerificationFinding): boolean 
   return code === 'path.probe_failed' || code === 'path.not_listening';
 }
 
-function hasHealthyRealserver({ checks }: AgentState, name: string): boolean {
-  const own = checks.filter(({ service }) => service === name);
+function hasHealthyRealserver(state: AgentState, name: string): boolean {
+  const own = listServiceChecks(state, name);
   const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
   return [...byRealserver.values()].some((all) => all.every(({ verdict }) => verdict === 'up'));
 }
@@ -116,8 +118,9 @@ function hasHealthyRealserver({ checks }: AgentState, name: string): boolean {
  * Whether the service has ever worked on this director. An agent of release 0.1.0 does not report `neverServed`, so the
  * check results and connection counters are used too. They are also needed just after such an agent is upgraded.
  */
-function hasEverServed({ checks, policies = [], ipvs, neverServed }: AgentState, name: string): boolean {
-  const own = checks.filter(({ service }) => service === name);
+function hasEverServed(state: AgentState, name: string): boolean {
+  const { policies = [], ipvs, neverServed } = state;
+  const own = listServiceChecks(state, name);
   const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
   const destinations = ipvs.services.flatMap((service) => (service.name === name ? service.destinations : []));
   return (

@@ -4,13 +4,16 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { formatCount } from '../../../model/input-limits.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { toHostFailure } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
-import { type PathVerificationOptions, verifyHandshakes, verifyPaths } from './path-verification.ts';
+import { toFinding } from './path-finding.ts';
+import { type PathSample, samplePaths } from './path-sample.ts';
+import { type PathVerificationOptions, selectPaths, verifyHandshakes, verifyPaths } from './path-verification.ts';
 import { createSettleTimes } from './settle-times.ts';
 import { hasCode, isNotice } from './state-finding.ts';
 import { type Verification, verifyState } from './state-verification.ts';
@@ -30,7 +33,7 @@ export interface ClusterAccess {
 }
 
 export interface VerificationOptions {
-  /** The paths to test, or false for the state part only. The default is all paths through all responding directors. */
+  /** The paths to test, or false for the state part only. The default is a sample through all responding directors. */
   readonly paths?: false | Partial<Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers'>>;
   /** Whether to look at the handshakes of clients also in the services that `paths` leaves out. */
   readonly watchesAllTraffic?: boolean;
@@ -66,12 +69,27 @@ export async function verifyOutcome(
   return judgeVerification(access.config, verification, history);
 }
 
-/** Runs only the path part of the verification. */
+/**
+ * Runs only the path part of the verification.
+ * @param sample - by default, all paths of named realservers, or else a random sample
+ */
 export async function verifyClusterPaths(
-  { connections, signal, testPaths = verifyPaths }: ClusterAccess,
-  scope: Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers'>,
+  { config, connections, signal, testPaths = verifyPaths }: ClusterAccess,
+  scope: Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers' | 'views'>,
+  sample?: PathSample,
 ): Promise<VerificationFinding[]> {
-  return scope.directors.length === 0 ? [] : testPaths({ ...scope, connections, ...(signal ? { signal } : {}) });
+  if (scope.directors.length === 0) return [];
+  const { omitted, tested, total } =
+    sample ?? samplePaths(selectPaths(config.services, scope), () => scope.realservers !== undefined);
+  const options = { ...scope, connections, ...(signal ? { signal } : {}) };
+  if (tested === total) return testPaths(options);
+  const message = `tested ${formatCount(tested)} of ${formatCount(total)} paths: ${sample ? 'all that the change can affect, and ' : ''}a random sample; lvsctl doctor tests all`;
+  return [
+    ...scope.directors.map((director) =>
+      toFinding(director, { code: 'path.sampled', severity: 'not-verified', message }),
+    ),
+    ...(await testPaths({ ...options, omitted })),
+  ];
 }
 
 async function waitUntilSettled(access: ClusterAccess, options: VerificationOptions): Promise<Verification> {

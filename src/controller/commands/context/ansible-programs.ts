@@ -6,7 +6,7 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { formatByteLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
+import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { InventoryError } from '../../inventory/inventory-error.ts';
 import type { Decrypt } from '../../inventory/parsed-inventory.ts';
 import { isUtf8Locale } from '../../output/style.ts';

@@ -1,7 +1,7 @@
 /** Finds and reads the files of inventories, and the group_vars and host_vars next to them, by Ansible's rules. */
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
-import { formatByteLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
+import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { InventoryError } from '../../inventory/inventory-error.ts';
 import { enforceLimit, InventoryLimitError } from '../../inventory/inventory-limits.ts';
 import type { InventoryFile, VarsFolder } from '../../inventory/vars-files.ts';

@@ -23,6 +23,7 @@ import { buildRelease, ReleaseMissingError } from '../../cluster/release/build-a
 import type { HostLocator } from '../../cluster/removed-hosts/removed-hosts-plan.ts';
 import { readFormerConfigs } from '../../cluster/removed-hosts/removed-hosts-store.ts';
 import { findLastFailedHosts } from '../../cluster/run-history.ts';
+import { expectConfig } from '../../cluster/running-config.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
@@ -194,6 +195,7 @@ export async function readCluster(
     requireOwnDirectors(readings, expectedOwner);
     const [x64, arm64] = await hashing;
     const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
+    expectConfig(config);
     const running = await readFormerConfigs(readings, sha256Hex(serializeConfigForHash(config)), sha256Hex);
     const past = { formerName: expectedOwner.formerName, running, locate };
     const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past };

@@ -11,13 +11,12 @@ import {
   findKeepalivedDirectors,
   type SnapshotInputs,
 } from '../../cluster/plan/cluster-snapshot.ts';
-import { mergeSingleService, parseRunningConfig, preserveSysctls } from '../../cluster/plan/plan-single-service.ts';
+import { mergeSingleService, preserveSysctls } from '../../cluster/plan/plan-single-service.ts';
 import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
-import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import { getIntactConfig, readConfigFile } from '../../cluster/running-config.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
-import { quote } from '../../transport/shell/quote.ts';
 
 type ReachableReading = Extract<HostSnapshot, { readonly facts: unknown }>;
 
@@ -88,10 +87,7 @@ async function fetchRunningConfig(
     );
   if (hashes.size > 1)
     throw new Failure(EXIT.badInput, '--service: the directors have different configurations', [FULL_APPLY_HINT]);
-  const { steps } = await first.connection.runScript([
-    { name: 'configuration', text: `cat ${quote(AGENT_PATHS.config)}` },
-  ]);
-  const config = parseRunningConfig(steps[0]?.stdout ?? '', digest);
+  const config = getIntactConfig(await readConfigFile(first.connection), digest);
   if (config !== null) return config;
   throw new Failure(EXIT.badInput, `--service: cannot read the running configuration of ${first.target.wanted.host}`, [
     FULL_APPLY_HINT,

@@ -53,7 +53,9 @@ export async function readFact<Query, Result>(
   fact: Fact<Query, Result>,
   query: Query,
 ): Promise<Result> {
-  const { steps, failed } = await connection.runScript([{ name: fact.name, text: fact.script(query) }]);
+  const { steps, failed } = await connection.runScript([{ name: fact.name, text: fact.script(query) }], {
+    cutsOutput: true,
+  });
   const cause = steps[0]?.truncated ? 'the output is too large' : failed && extractErrorCause(failed.stderr);
   if (cause !== null) throw new HostError(connection.host.name, `reading ${fact.name} failed: ${cause}`);
   return fact.parse(steps[0]?.stdout ?? '');

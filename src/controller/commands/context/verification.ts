@@ -38,14 +38,21 @@ export function printVerification({ findings }: VerificationReport, output: Outp
     warning: (text: string) => output.warn(text),
     failure: (text: string) => output.error(text),
   } as const;
+  const others = findings.filter(({ code }) => code !== 'path.sampled');
+  printSampleSize(findings, output);
   for (const severity of ['not-verified', 'warning', 'failure'] as const) {
-    const distinct = pickDistinct(findings.filter((finding) => finding.severity === severity));
+    const distinct = pickDistinct(others.filter((finding) => finding.severity === severity));
     const shown = output.verbosity > 0 ? distinct : distinct.slice(0, MAX_PRINTED[severity]);
     const more = distinct.length > shown.length ? ` (and ${distinct.length - shown.length} more; -v shows all)` : '';
     for (const finding of shown) printers[severity](`${finding.message}${finding === shown.at(-1) ? more : ''}`);
     if (severity === 'failure')
       for (const hint of new Set(shown.flatMap(({ hints }) => hints))) output.note(`hint: ${hint}`);
   }
+}
+
+function printSampleSize(findings: readonly VerificationFinding[], output: Output): void {
+  const sample = findings.find(({ code }) => code === 'path.sampled');
+  if (sample !== undefined) output.note(sample.message);
 }
 
 /** Describes the failures in one line, for the result of a playbook task. */

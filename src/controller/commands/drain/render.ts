@@ -1,5 +1,6 @@
 /** Text and JSON output of `lvsctl drain` and `lvsctl undrain`. */
 
+import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import type { DrainResult, RealserverDrainResult } from '../../cluster/drain/drain.ts';
@@ -160,9 +161,9 @@ export function printUndrainResult(output: Output, { realserver, weights }: Real
   const all = Object.entries(weights);
   const restored = all.filter(([, weight]) => weight > 0).map(([service, weight]) => `weight ${weight} in ${service}`);
   const zeroWeightServices = all.filter(([, weight]) => weight === 0).map(([service]) => service);
-  output.text(`${realserver} is no longer drained${restored.length === 0 ? '' : `: ${restored.join(', ')}`}`);
+  output.text(`${realserver} is no longer drained${restored.length === 0 ? '' : `: ${abbreviateNames(restored)}`}`);
   if (zeroWeightServices.length > 0)
     output.warn(
-      `${realserver} still has weight 0 in ${zeroWeightServices.join(' and ')}: see its health checks in lvsctl status`,
+      `${realserver} still has weight 0 in ${abbreviateNames(zeroWeightServices, ' and ')}: see its health checks in lvsctl status`,
     );
 }

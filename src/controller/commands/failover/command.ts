@@ -7,7 +7,7 @@ import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
-import { type HandOverResult, handOver } from '../../cluster/failover/failover.ts';
+import { formatConnectionCount, type HandOverResult, handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import {
   type FailoverPlan,
@@ -228,12 +228,14 @@ async function handOverAll(
   for (const move of moves) {
     if (stopping()) break;
     const progress = createProgress(output);
-    const mayLose = async (count: number): Promise<boolean> => {
+    const mayLose = async (count: number, isEstimate: boolean): Promise<boolean> => {
       if (allowLoss !== null) return count <= allowLoss;
       progress.end();
       return (
         canPrompt(output) &&
-        (await confirm(`${count} connections are not synced to ${move.to} and would be lost. Continue?`))
+        (await confirm(
+          `${move.to} does not know ${formatConnectionCount(count, isEstimate)}, which would be lost. Continue?`,
+        ))
       );
     };
     const oldAddresses =

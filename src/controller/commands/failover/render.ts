@@ -9,13 +9,17 @@ import type { Output } from '../../output/output.ts';
 
 export function printHandOverResult(output: Output, move: FailoverMove, result: HandOverResult): void {
   if (result.outcome === 'failed') output.error(result.message);
-  else if (result.outcome === 'refused') printRefusal(output, move, result.lost);
+  else if (result.outcome === 'refused') printRefusal(output, move, result);
   else printSuccess(output, move, result);
 }
 
-function printRefusal(output: Output, { instances, from, to }: FailoverMove, lost: number): void {
+function printRefusal(
+  output: Output,
+  { instances, from, to }: FailoverMove,
+  { lost, estimated }: Extract<HandOverResult, { outcome: 'refused' }>,
+): void {
   output.error(
-    `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(lost)} not synced to ${to} would be lost`,
+    `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(lost, estimated)} not synced to ${to} would be lost`,
   );
   output.note(
     `hint: retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${lost}`,
@@ -25,17 +29,23 @@ function printRefusal(output: Output, { instances, from, to }: FailoverMove, los
 function printSuccess(
   output: Output,
   move: FailoverMove,
-  { seconds, left, lost }: Extract<HandOverResult, { outcome: 'done' }>,
+  { seconds, left, lost, estimated }: Extract<HandOverResult, { outcome: 'done' }>,
 ): void {
   const names = formatInstanceNames(move.instances);
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
-  if (lost > 0) output.warn(`lost ${formatConnectionCount(lost)} (NAT) that had not been synced to ${move.to}`);
+  if (lost > 0)
+    output.warn(`lost ${formatConnectionCount(lost, estimated)} (NAT) that had not been synced to ${move.to}`);
   for (const caveat of move.caveats ?? []) output.warn(caveat);
   const synced = move.caveats === undefined ? 'all connections' : 'all other connections';
-  if (left === 0 && move.relayed.length > 0) output.text(`${synced} of ${move.from} are synced to ${move.to}`);
+  if (estimated && !left && lost === 0)
+    output.text(
+      `estimate from the counters, because the table could not be listed: ${move.to} knows ${synced} of ${move.from}`,
+    );
+  else if (left === 0 && move.relayed.length > 0 && !estimated)
+    output.text(`${synced} of ${move.from} are synced to ${move.to}`);
   if (left !== null && left > 0) {
     output.warn(
-      `${formatConnectionCount(left)} not yet synced to ${move.to}, which relays their packets to ${move.from}`,
+      `${formatConnectionCount(left, estimated)} not yet synced to ${move.to}, which relays their packets to ${move.from}`,
     );
     output.note(`hint: keep ${move.from} running until these connections end, for at most 10 minutes`);
   }

@@ -7,7 +7,7 @@ import { globSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Command } from 'commander';
 import { type Address, parseAddress } from '../../../model/address.ts';
-import { formatByteLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
+import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import type { DirectorAddress } from '../../convert/keepalived/import/directors-section.ts';
 import {
   type DirectorFile,

@@ -3,11 +3,10 @@ import { structuredPatch } from 'diff';
 import { diffAgentConfig } from '../../cluster/plan/config-diff.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
 import type { HostSnapshot } from '../../cluster/read-hosts.ts';
-import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import { readConfigFile } from '../../cluster/running-config.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
-import { quote } from '../../transport/shell/quote.ts';
 
 /** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
@@ -40,9 +39,7 @@ export async function collectFileChanges(
 async function fetchAgentConfigChanges(reading: HostSnapshot): Promise<FileChange[]> {
   const { director } = reading.target.wanted;
   if (!('connection' in reading) || director === null) return [];
-  const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || cat ${quote(AGENT_PATHS.config)}`;
-  const { steps } = await reading.connection.runScript([{ name: 'configuration', text }]);
-  return diffAgentConfig(steps[0]?.stdout ?? '', director.configText);
+  return diffAgentConfig(JSON.stringify(await readConfigFile(reading.connection)), director.configText);
 }
 
 export function formatDiff(changes: readonly FileChange[], style: Style): string[] {

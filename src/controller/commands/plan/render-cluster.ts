@@ -1,18 +1,28 @@
 /** Text output of the cluster's part of a plan. */
+import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../../model/repeated-lines.ts';
 import type { ClusterChange } from '../../cluster/plan/cluster-changes.ts';
 import type { ClusterPlan, RunningPlan } from '../../cluster/plan/cluster-plan.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
 
-export function formatClusterPlan({ cluster, running, notes }: ClusterPlan, style: Style): string[] {
+/** @param verbose - whether to show every line, also if many services have the same change */
+export function formatClusterPlan({ cluster, running, notes }: ClusterPlan, style: Style, verbose = false): string[] {
   const name = style.bold(`Cluster ${cluster}`);
   return [
     ...running.flatMap((part) => [
       `${name}${running.length > 1 ? ` on ${part.directors.join(', ')}` : ''}${escapeControlChars(formatOrigin(part))}`,
-      ...part.changes.map((change) => `  ${formatChange(change, style)}`),
+      ...(verbose ? part.changes : groupChanges(part.changes)).map((change) => `  ${formatChange(change, style)}`),
     ]),
     ...notes.map((note) => style.dim(`Note: ${escapeControlChars(note)}`)),
   ];
+}
+
+function groupChanges(changes: readonly ClusterChange[]): ClusterChange[] {
+  return mergeRepeats(
+    changes,
+    ({ sign, what }) => getServiceLineKey(`${sign} ${what}`),
+    (first, all) => ({ ...first, what: `${joinServiceLines(all.map(({ what }) => what))}; -v shows all` }),
+  );
 }
 
 function formatOrigin({ generation, appliedBy, appliedAt }: RunningPlan): string {

@@ -11,7 +11,7 @@ import { formatHostPlans } from './render-hosts.ts';
 export function formatPlan(plans: readonly HostPlan[], style: Style, verbose: boolean, details?: PlanDetails): string {
   const isPinned = plans.some(({ changes }) => changes.some(({ sign }) => sign === '!'));
   return [
-    ...(details ? formatClusterPlan(details.cluster, style) : []),
+    ...(details ? formatClusterPlan(details.cluster, style, verbose) : []),
     ...formatHostPlans(plans, style, verbose, details?.contents ?? new Map()),
     ...(isPinned ? [style.dim(PINNED_LEGEND)] : []),
     formatSummary(plans, details?.cluster.running ?? []),

@@ -247,8 +247,10 @@ async function handOverRole(
   });
   if (result.outcome === 'failed') return result.message;
   if (result.outcome === 'refused')
-    return `failover refused: ${formatConnectionCount(result.lost)} would be lost (NAT)`;
-  return (result.left ?? 0) > 0 ? `${formatConnectionCount(result.left ?? 0)} not yet synced to ${move.to}` : null;
+    return `failover refused: ${formatConnectionCount(result.lost, result.estimated)} would be lost (NAT)`;
+  return (result.left ?? 0) > 0
+    ? `${formatConnectionCount(result.left ?? 0, result.estimated)} not yet synced to ${move.to}`
+    : null;
 }
 
 /** Returns the VRRP instances whose MASTER role must be moved away from the director next. */

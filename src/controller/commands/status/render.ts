@@ -1,5 +1,6 @@
 /** Text and JSON output of `lvsctl status`. Tables have no borders, so that grep and awk can read them. Does no I/O. */
 
+import { groupServiceLines } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
@@ -65,14 +66,14 @@ export function formatStatus(
   const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
     formatIneffectiveOverride,
   );
-  const alarms = listAlarms(verification.findings, views);
+  const alarms = groupServiceLines(listAlarms(verification.findings, views));
   // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
   const tables = views.flatMap(({ director, state }) => {
     if (state === null) return [];
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
     const rates = ratesByDirector.get(director);
     const ipvs = rates === undefined ? formatIpvsTable(state.ipvs.services) : formatRates(rates);
-    return [[`${style.bold(director)} (${details})`, ipvs, ...formatPolicyNotes(state)].join('\n')];
+    return [[`${style.bold(director)} (${details})`, ipvs, ...groupServiceLines(formatPolicyNotes(state))].join('\n')];
   });
   const foreign = views.flatMap((view) =>
     view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],

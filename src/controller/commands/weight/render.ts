@@ -1,4 +1,5 @@
 /** Text and JSON output of `lvsctl weight`. */
+import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections, formatUtcTime, isManualWeight } from '../../../model/status/drain.ts';
 import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
@@ -37,7 +38,7 @@ export function printWeightChange(
     output.text(
       weight === null
         ? `${realserver} has no weight override${hadOverride ? ' any more' : ''}${scope}: ${now.join(', ')}`
-        : `${realserver} has weight ${weight} in ${services.join(' and ')}${scope}, ${end}`,
+        : `${realserver} has weight ${weight} in ${abbreviateNames(services, ' and ')}${scope}, ${end}`,
     );
   }
   printDirectorFailures(output, failures, confirmed, 'weight change', null);

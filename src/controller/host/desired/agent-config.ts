@@ -5,18 +5,56 @@
  */
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { memoize } from '../../../model/memoize.ts';
 
 /**
  * Serializes the agent's configuration without its generation number and hash. Keys are sorted, so equal configurations
  * give equal text.
  */
 export function serializeAgentConfig(config: Config, self: string): string {
-  return toCanonicalJson({ self, config: stripControllerSettings(config) });
+  return wrapConfig(serializeConfigForHash(config), self);
 }
 
 /** Returns the text from which the configuration hash is computed. */
-export function serializeConfigForHash(config: Config): string {
-  return toCanonicalJson(stripControllerSettings(config));
+export const serializeConfigForHash = memoize((config: Config): string => serializeConfig(config, serializeService));
+
+/** Equal services give equal text. */
+export const serializeService = memoize((service: ServiceConfig): string => {
+  // The destinations of a service share the objects of its checks, which make up most of the text.
+  const checks = service.realservers[0]?.checks ?? [];
+  return toCanonicalJson(service, new Map(checks.map((check) => [check, toCanonicalJson(check)])));
+});
+
+/** Like {@link serializeConfigForHash}, but a service that `running` has unchanged is given by its name alone. */
+export function serializeConfigChanges(config: Config, running: Config): string {
+  const unchanged = new Set(running.services.map(serializeService));
+  return serializeConfig(config, (service) =>
+    unchanged.has(serializeService(service)) ? JSON.stringify(service.name) : serializeService(service),
+  );
+}
+
+function serializeConfig(config: Config, toText: (service: ServiceConfig) => string): string {
+  const stripped = stripControllerSettings(config);
+  return toCanonicalJson(stripped, new Map([[stripped.services, `[${config.services.map(toText).join(',')}]`]]));
+}
+
+function wrapConfig(configText: string, self: string): string {
+  return `{"config":${configText},"self":${JSON.stringify(self)}}`;
+}
+
+/** The difference between a running configuration and a new one. Both are identified by their hashes. */
+export interface ConfigChanges {
+  readonly base: string;
+  readonly hash: string;
+  /** The result of {@link serializeConfigChanges}. */
+  readonly text: string;
+}
+
+/** Returns a body for PUT /v1/config that has only the changes. */
+export function renderConfigChanges({ base, hash, text }: ConfigChanges, self: string, generation: number): string {
+  const file = renderAgentConfigFile(wrapConfig(text, self), hash, generation);
+  return `{"base":${JSON.stringify(base)},${file.slice(1)}`;
 }
 
 /**

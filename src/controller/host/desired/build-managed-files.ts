@@ -27,6 +27,8 @@ export interface HostTraits {
   readonly networkd: boolean;
   readonly networkManager: boolean;
   readonly deniesExecmem?: boolean;
+  /** The size of the IPVS connection table that suits this host. null keeps the kernel's default. */
+  readonly connectionTableBits?: number | null;
 }
 
 export function buildManagedFiles(
@@ -39,7 +41,7 @@ export function buildManagedFiles(
 ): ManagedFile[] {
   const file = (path: string, mode: number, body: string) => createManagedFile(path, mode, body, digest);
   const modules = renderModulesFile(desired.modules);
-  const moduleOptions = renderModuleOptions(desired.director);
+  const moduleOptions = renderModuleOptions(desired.director, traits.connectionTableBits ?? null);
   const needsRealserverScript = needsRealserverUnit(desired.placed);
   const shares = renderSharesFile(desired.shares ?? []);
   const virtualSysctls = (desired.director ?? desired.shares?.find(({ isDirector }) => isDirector))?.virtualSysctls;

@@ -225,7 +225,7 @@ export interface DesiredInstance {
 export interface DesiredDirector {
   readonly usesIpvs: boolean;
   readonly kernelRequirements: readonly KernelRequirement[];
-  /** log2 of the number of buckets in the IPVS connection table. null keeps the kernel default. */
+  /** log2 of the number of buckets in the IPVS connection table. null if the topology sets none. */
   readonly connectionTableBits: number | null;
   /** Whether there are other directors to synchronize state with. */
   readonly exchanges: boolean;
@@ -256,6 +256,8 @@ export interface DesiredDirector {
   readonly commands: readonly DirectorCommand[];
   /** The text of the agent's configuration, without the fields `generation` and `hash` (see agent-config.ts). */
   readonly configText: string;
+  /** The number of pairs of a service and one of its realservers. */
+  readonly destinationCount: number;
 }
 
 /** A rule that lvsctl adds to a firewall to accept traffic that would otherwise be dropped. */

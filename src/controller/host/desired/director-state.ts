@@ -13,6 +13,7 @@ import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vip-probes.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { countDestinations } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
@@ -92,6 +93,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       virtualInterfaces: virtual,
       virtualSysctls: buildVirtualInterfaceSysctls(instances),
       commands,
+      destinationCount: countDestinations(config),
       configText: serializeAgentConfig(shared, director.name),
     },
   };

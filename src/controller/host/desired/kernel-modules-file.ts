@@ -15,8 +15,7 @@ export function renderModulesFile(modules: readonly DesiredModule[]): string {
 }
 
 /** Returns the content of the modprobe.d(5) file, or an empty string if all modules keep their defaults. */
-export function renderModuleOptions(director: DesiredDirector | null): string {
-  const bits = director?.connectionTableBits ?? null;
+export function renderModuleOptions(director: DesiredDirector | null, bits: number | null): string {
   const ftpPorts = director?.ftpHelper?.ports ?? [];
   return [
     bits === null ? '' : `options ip_vs conn_tab_bits=${bits}\n`,

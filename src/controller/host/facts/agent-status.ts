@@ -1,7 +1,8 @@
 /** Reads the agent's current state from its control socket, and the releases installed on disk. */
 
-import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type AgentStateCore, agentStateCore } from '../../../model/status/agent-state-core.ts';
+import { parseAgentState } from '../../../model/status/parse-state.ts';
 import { type RunningInstance, stateWithInstances } from '../../../model/status/running-instances.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseRawHttpResponse } from './http-response.ts';
@@ -52,9 +53,9 @@ export interface AgentQuery {
 
 /**
  * The request for the agent's state. It uses HTTP/1.0, so that the response is never chunked and ends when the stream
- * closes.
+ * closes. An agent before 0.13.0 ignores `form`.
  */
-const STATE_REQUEST = 'GET /v1/state HTTP/1.0\r\nHost: agent\r\n\r\n';
+const STATE_REQUEST = 'GET /v1/state?form=compact HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**
  * Reads the state of the running agent, its installed releases and the fingerprint of the key that the directors share.
@@ -111,9 +112,11 @@ function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silen
   if (parsed === null) return { state: null, silence: `the request failed (${response.trim().slice(0, 200)})` };
   if (parsed.status !== 200)
     return { state: null, silence: `it returned HTTP status ${parsed.status}`, unreadable: { core: null } };
+  // An agent that ends while it answers is no sign of a newer release.
+  if (parsed.isCut) return { state: null, silence: 'its response ended early' };
   try {
     const body: unknown = JSON.parse(parsed.body);
-    const state = agentState.safeParse(body);
+    const state = parseAgentState(body);
     if (state.success) return { state: state.data, silence: null };
     const issue = state.error.issues[0];
     return {

@@ -1,7 +1,7 @@
 /**
- * Reads extra host information for `lvsctl doctor`: listening sockets, free space, conntrack usage, interface settings, and the MAC
- * that answers for each VIP. Each queried VIP is pinged, which updates the neighbour table. Nothing else on the host is
- * changed.
+ * Reads extra host information for `lvsctl doctor`: listening sockets, free space, conntrack usage, UDP drops, interface
+ * settings, and the MAC that answers for each VIP. Each queried VIP is pinged, which updates the neighbour table. Nothing
+ * else on the host is changed.
  */
 
 import type { Address } from '../../../model/address.ts';
@@ -26,6 +26,8 @@ export interface HostDiagnostics {
   readonly interfaces: Readonly<Record<string, InterfaceDiagnostics>>;
   /** Current and maximum number of conntrack entries, or null if connection tracking is not loaded. */
   readonly tracked: { readonly count: number; readonly most: number } | null;
+  /** The datagrams that UDP sockets have dropped because their buffer was full, by local port. */
+  readonly udpDrops?: Readonly<Record<number, number>>;
   /** Maps each VIP to the MAC address that answered for it. */
   readonly neighbours: Readonly<Record<string, string>>;
   /** Device of the IPv4 default route. */
@@ -70,6 +72,7 @@ done
 c=/proc/sys/net/netfilter/nf_conntrack
 # In dash, the read command gets only the first digit of a number in /proc/sys.
 [ ! -r "\${c}_count" ] || echo "tracked $(cat "\${c}_count") $(cat "\${c}_max")"
+awk 'FNR > 1 && $NF > 0 { print "drops", $2, $NF }' /proc/net/udp* 2>/dev/null
 ip -4 route show default 2>/dev/null | while read -r a b; do echo "route $b"; done
 for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ping -c 1 -W 1 "$a" >/dev/null 2>&1 & done
 wait
@@ -86,6 +89,7 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
       unmeasuredFolders: existingFolders.filter((folder) => !disks.some((disk) => disk.folder === folder)),
       interfaces: Object.fromEntries(lines.flatMap(parseInterfaceLine)),
       tracked: count === undefined ? null : { count: Number(count), most: Number(most) },
+      udpDrops: parseUdpDrops(printed),
       neighbours: Object.fromEntries(
         lines.flatMap((line) => {
           const [, address, mac] = /^neighbour (\S+) .*lladdr (\S+)/.exec(line) ?? [];
@@ -96,6 +100,15 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
     };
   },
 };
+
+function parseUdpDrops(printed: string): Record<number, number> {
+  const drops: Record<number, number> = {};
+  for (const [, hexPort = '', count] of printed.matchAll(/^drops \w+:(\w{4}) (\d+)$/gm)) {
+    const port = Number.parseInt(hexPort, 16);
+    drops[port] = (drops[port] ?? 0) + Number(count);
+  }
+  return drops;
+}
 
 /** Parses a line of `df -P` (POSIX), after the unit and the folder. */
 function parseDiskLine(line: string): DiskUsage[] {

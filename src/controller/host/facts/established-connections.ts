@@ -3,7 +3,9 @@
  */
 import type { Address } from '../../../model/address.ts';
 import { CLOSED_TCP_STATES, toKernelAddress } from '../../../model/ipvs-connection.ts';
-import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
+import { buildTableSearch } from './connection-table.ts';
+import type { Fact } from './host-fact-interface.ts';
+import { parseGrepOutput } from './limited-grep.ts';
 
 export interface EstablishedConnections {
   /**
@@ -11,10 +13,7 @@ export interface EstablishedConnections {
    * the hexadecimal notation of /proc/net/ip_vs_conn.
    */
   readonly connections: ReadonlyMap<string, string>;
-  /**
-   * Whether the list of connections is complete. It is false if the output was truncated, which happens with very many
-   * connections, or if the table could not be read.
-   */
+  /** False if the table is too large, too slow or unreadable. */
   readonly isWhole: boolean;
 }
 
@@ -34,29 +33,27 @@ export interface EstablishedQuery {
   readonly evenIfClosed?: EstablishedConnections['connections'] | undefined;
 }
 
-/**
- * Reads the established connections from the IPVS connection table. The script starts one process, which filters the
- * entries on the host, so that unrelated entries are not transferred.
- */
+const MAX_SECONDS = 4;
+
+/** Reads the established connections. They are filtered on the host, so that unrelated entries are not transferred. */
 export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
   name: 'connections',
   script({ listeners, evenIfClosed = [] }) {
     const established = `[0-9A-Fa-f:]+ [0-9A-F]+ (${listeners.map(toKernelEndpointPattern).join('|')}) .* ESTABLISHED`;
     const named = [...evenIfClosed].map((entry) => entry.join(' ')).join('|');
     const pattern = `^TCP +(${established}${named && `|(${named}) [0-9A-F]+ (${CLOSED_TCP_STATES.join('|')})`}) `;
-    // The file is missing if IPVS is not loaded. grep exits with 1 if no line matches, and with 2 if it cannot read.
-    return `if [ ! -e /proc/net/ip_vs_conn ] || grep -E '${pattern}' /proc/net/ip_vs_conn || [ $? = 1 ]; then echo end; fi`;
+    return buildTableSearch(pattern, MAX_SECONDS);
   },
   parse(printed) {
-    const lines = splitNonEmptyLines(printed);
-    return { connections: new Map(lines.flatMap(parseConnection)), isWhole: lines.at(-1) === 'end' };
+    const { items, isWhole } = parseGrepOutput(printed, parseConnection);
+    return { connections: new Map(items), isWhole };
   },
 };
 
-function parseConnection(line: string): [string, string][] {
+function parseConnection(line: string): [string, string] | undefined {
   const [, client, listener, destination = ''] =
     /^TCP +([0-9A-Fa-f:]+ [0-9A-F]+) ([0-9A-Fa-f:]+ [0-9A-F]+) ([0-9A-Fa-f:]+) /.exec(line) ?? [];
-  return client === undefined || listener === undefined ? [] : [[`${client} ${listener}`, destination]];
+  return client === undefined || listener === undefined ? undefined : [`${client} ${listener}`, destination];
 }
 
 function toKernelEndpointPattern(endpoint: Endpoint): string {

@@ -1,4 +1,5 @@
 /** Reads managed files and /proc/sys values with a single `head` call, which costs one fork. */
+import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { Fact } from './host-fact-interface.ts';
 
@@ -8,14 +9,8 @@ import type { Fact } from './host-fact-interface.ts';
  */
 export type FileContents = Readonly<Record<string, string>>;
 
-/**
- * The maximum number of bytes to read from one file. This is enough for the sysctl file of a host with thousands of
- * interfaces.
- */
-const MAX_FILE_BYTES = 1_048_576;
-
 /** The command that prints files in the format that {@link fileContentsFact} parses. */
-export const READ_FILES_COMMAND = `head -v -c ${MAX_FILE_BYTES}`;
+export const READ_FILES_COMMAND = `head -v -c ${INPUT_LIMITS.managedFileBytes}`;
 
 /**
  * Reads the content of several files with one `head` call. The shell's `read` builtin would avoid that process, but has

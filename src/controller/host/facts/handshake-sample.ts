@@ -1,4 +1,5 @@
 /** Reads the TCP handshakes in a director's IPVS connection table (net/netfilter/ipvs/ip_vs_conn.c). */
+import { buildTableSummary, hasTimedOut } from './connection-table.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 /** Entries that agree in all other fields. Addresses are in the hexadecimal notation of /proc/net/ip_vs_conn. */
@@ -15,7 +16,7 @@ export interface EntryGroup {
 export interface HandshakeQuery {
   /** The client addresses to leave out, in the notation of the table. */
   readonly ignored: readonly string[];
-  /** Whether to read the whole table. If that takes too long, the result is empty. */
+  /** Whether to read the whole table. */
   readonly isComplete: boolean;
   readonly delaySeconds?: number;
 }
@@ -25,7 +26,7 @@ export interface HandshakeQuery {
  * listed in hash order, so the first ones are a random sample.
  */
 const SAMPLE_SIZE = 2_000;
-const COMPLETE_TIMEOUT_SECONDS = 20;
+const MAX_SECONDS = { sample: 3, complete: 10 } as const;
 
 /** The source ports of the test connections of `doctor`, which must not count as served clients. */
 export const TEST_CONNECTION_PORTS = { first: 0xf000, count: 0x100 } as const;
@@ -39,20 +40,26 @@ const GROUP_ENTRIES = `$1 == "TCP" && $8 != "NONE" && $8 != "ASSURED" && $3 !~ /
 NR == limit { exit }
 END { for (key in count) print key, most[key], count[key] }`;
 
-export const handshakeSampleFact: Fact<HandshakeQuery, readonly EntryGroup[]> = {
+/** The result is null if the table could not be read in time. */
+export const handshakeSampleFact: Fact<HandshakeQuery, readonly EntryGroup[] | null> = {
   name: 'connection sample',
-  script: ({ ignored, isComplete, delaySeconds }) =>
-    `${delaySeconds ? `sleep ${delaySeconds}; ` : ''}timeout ${COMPLETE_TIMEOUT_SECONDS} awk -v limit=${isComplete ? 0 : SAMPLE_SIZE} -v ignored=' ${ignored.join(' ')} ' '${GROUP_ENTRIES}' /proc/net/ip_vs_conn 2>/dev/null || :`,
+  script({ ignored, isComplete, delaySeconds }) {
+    const program = `-v limit=${isComplete ? 0 : SAMPLE_SIZE} -v ignored=' ${ignored.join(' ')} ' '${GROUP_ENTRIES}'`;
+    const read = buildTableSummary(program, isComplete ? MAX_SECONDS.complete : MAX_SECONDS.sample);
+    return delaySeconds ? `sleep ${delaySeconds}; ${read}` : read;
+  },
   parse: (printed) =>
-    splitNonEmptyLines(printed).map((line) => {
-      const [vip = '', port = '', realserver = '', state = '', , expires, count] = line.split(' ');
-      return {
-        vip,
-        port: Number.parseInt(port, 16),
-        realserver,
-        state,
-        expiresSeconds: Number(expires),
-        count: Number(count),
-      };
-    }),
+    hasTimedOut(printed)
+      ? null
+      : splitNonEmptyLines(printed).map((line) => {
+          const [vip = '', port = '', realserver = '', state = '', , expires, count] = line.split(' ');
+          return {
+            vip,
+            port: Number.parseInt(port, 16),
+            realserver,
+            state,
+            expiresSeconds: Number(expires),
+            count: Number(count),
+          };
+        }),
 };

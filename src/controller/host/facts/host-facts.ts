@@ -85,6 +85,8 @@ export interface HostFacts {
   readonly agent: AgentFacts | null;
   /** The host's current time. It is read only on directors. */
   readonly clock: ClockFact;
+  /** The host's total memory. It is read only on directors. */
+  readonly memoryKib?: number;
   /** Whether the cluster lock exists, even if it is stale. */
   readonly isLocked: boolean;
 }
@@ -136,6 +138,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
       ...CONNECTION_TABLE_PATHS,
       FTP_HELPER_PORTS_PATH,
       PASSWD,
+      ...(agent ? [MEMINFO] : []),
       LOCK_SHELL_FILE,
     ]),
     step(recordedSysctlsFact, query.sysctlFile),
@@ -163,6 +166,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
 
 /** The path of the user database (passwd(5)). */
 const PASSWD = '/etc/passwd';
+const MEMINFO = '/proc/meminfo';
 
 /**
  * Parses the output of the script that reads a host's current state. `results` has one entry per part of the script, in
@@ -203,6 +207,12 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     clock: read(clockFact),
+    ...parseMemory(texts[MEMINFO]),
     isLocked: texts[LOCK_SHELL_FILE] !== undefined,
   };
+}
+
+function parseMemory(meminfo = ''): Pick<HostFacts, 'memoryKib'> {
+  const total = /^MemTotal: +(\d+) kB/m.exec(meminfo)?.[1];
+  return total === undefined ? {} : { memoryKib: Number(total) };
 }

@@ -1,6 +1,7 @@
 /** Configures, starts and restarts the lvs-agent and lvs-vrrp units on a director. */
+
 import type { Command } from '../../transport/shell/command.ts';
-import { renderAgentConfigFile } from '../desired/agent-config.ts';
+import { renderAgentConfigFile, renderConfigChanges } from '../desired/agent-config.ts';
 import { AGENT_PATHS, AGENT_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
@@ -49,15 +50,18 @@ export const agentOperation: Operation = {
     if (!enabled) changes.push({ sign: '+', what: `${AGENT_UNIT} enabled`, why: 'would not start at boot', code });
     if (vrrp !== null) changes.push({ sign: '~', what: `${VRRP_UNIT} ${vrrp.verb}ed`, why: vrrp.why, code });
     if (start !== null) changes.push({ sign: '~', what: `${AGENT_UNIT} ${start.verb}ed`, why: start.why, code });
-    const file = renderAgentConfigFile(desired.director.configText, context.configHash, context.generation);
+    const { configText } = desired.director;
+    const renderFile = (): string => renderAgentConfigFile(configText, context.configHash, context.generation);
     const commands: Command[] = [
-      ...(start && config !== null ? [...keepReplacedConfig(facts), writeConfigCommand(file)] : []),
+      ...(start && config !== null ? [...keepReplacedConfig(facts), writeConfigCommand(renderFile())] : []),
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
       // Start the units with separate commands, lvs-vrrp first, so that VRRP advertisements do not wait for lvs-agent
       // to load.
       ...(vrrp === null ? [] : [runCommand('systemctl', vrrp.verb, VRRP_UNIT)]),
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
-      ...(!start && config !== null ? [buildAgentRequest('PUT', '/v1/config', file)] : []),
+      ...(!start && config !== null
+        ? [buildAgentRequest('PUT', '/v1/config', renderChangesFor(desired.host, facts, context) ?? renderFile())]
+        : []),
     ];
     return toOperationResult(changes, commands, 'already running with this configuration');
   },
@@ -72,6 +76,18 @@ function keepReplacedConfig({ agent }: HostFacts): Command[] {
   if (!agent?.current || agent.state?.overrides.length === 0) return [];
   const script = '[ ! -f "$1" ] || [ -e "$2" ] || ln "$1" "$2"';
   return [runCommand('sh', '-c', script, 'sh', AGENT_PATHS.config, AGENT_PATHS.replacedConfig)];
+}
+
+/** Returns a request body with only the changed services, or undefined if the agent needs all of them. */
+export function renderChangesFor(
+  self: string,
+  { agent }: HostFacts,
+  { configChanges, configHash, generation }: Pick<OperationContext, 'configChanges' | 'configHash' | 'generation'>,
+): string | undefined {
+  const state = agent?.state;
+  if (!state?.capabilities?.includes('config_changes')) return undefined;
+  const changes = configChanges?.find(({ base, hash }) => base === state.config.hash && hash === configHash);
+  return changes && renderConfigChanges(changes, self, generation);
 }
 
 function writeConfigCommand(content: string): Command {

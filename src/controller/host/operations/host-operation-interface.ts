@@ -5,6 +5,7 @@
  */
 
 import type { Command, Secret } from '../../transport/shell/command.ts';
+import type { ConfigChanges } from '../desired/agent-config.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { Digest } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -39,6 +40,8 @@ export interface OperationContext {
   /** Hash of the VRRP process files in that release. */
   readonly vrrpParts: string | null;
   readonly configHash: string;
+  /** How the configuration differs from each one that a director runs. */
+  readonly configChanges?: readonly ConfigChanges[] | undefined;
   /** The version counter of the agent's configuration. It is incremented only if the configuration has changed. */
   readonly generation: number;
   /**

@@ -6,6 +6,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import { MANAGED_PATHS, type ManagedFile } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { addOtherShares } from './cluster-shares.ts';
+import { chooseConnectionTableBits } from './connection-table-size.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import {
   type Change,
@@ -101,6 +102,7 @@ export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { dige
     networkd: active('systemd-networkd.service'),
     networkManager: active('NetworkManager.service'),
     deniesExecmem: facts.system.deniesExecmem ?? false,
+    connectionTableBits: chooseConnectionTableBits(desired, facts),
   };
   const preexisting = findPreexistingNetwork(desired.placed, facts);
   return buildManagedFiles(desired, originals, traits, digest, listAcceptRules(desired, facts), preexisting);

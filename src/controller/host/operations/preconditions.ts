@@ -13,6 +13,7 @@ import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModulePackage } from './kernel-module-packages.ts';
 import { isKernelBefore } from './kernel-version.ts';
 import { findShareConflicts } from './share-conflicts.ts';
+import { checkDirectorSize } from './size-preconditions.ts';
 
 /**
  * Checks whether the host can be changed, and returns one message per problem, without the host name. A message may be
@@ -24,7 +25,7 @@ export function checkPreconditions(
   firewall: 'manage' | 'check' | 'ignore',
 ): string[] {
   return [
-    ...(desired.director ? checkDirector(desired, facts) : []),
+    ...(desired.director ? [...checkDirector(desired, facts), ...checkDirectorSize(desired.director, facts)] : []),
     ...(desired.director?.commands ?? []).flatMap((command) => findCommandProblems(command, facts)),
     ...(desired.director ? checkKernelVersion(desired.director.kernelRequirements, facts.system) : []),
     ...(desired.director ? checkLinkLocalAddresses(desired.director, facts.network) : []),

@@ -1,8 +1,9 @@
 /** Reads and writes JSON and YAML like Python's `json` module and PyYAML. */
-import { describeLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
+
 import { toAnsibleValue, toExactNumber } from '../../../model/config/parser/ansible-values.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { parseYaml11Scalar } from '../../../model/config/parser/yaml11-scalars.ts';
+import { describeLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { compare, getEntries, isDict, isNumeric, repr, requireDefined } from './python-values.ts';
 import { TemplateError } from './template-error.ts';
 import { joinText, replaceMatches, spendCharacters, spendSteps } from './work-limits.ts';

@@ -1,6 +1,7 @@
 /** Python's arithmetic: integers have any size, and a float stays a float even if it has no fraction. */
-import { describeLimit } from '../../../model/config/input-limits.ts';
+
 import { createFloat, createInteger, ExactNumber } from '../../../model/config/parser/ansible-values.ts';
+import { describeLimit } from '../../../model/input-limits.ts';
 import { PLAYBOOK_LIMITS } from '../playbook-limits.ts';
 import { describeValue, isNumeric, unwrapNumber } from './python-values.ts';
 import { TemplateError } from './template-error.ts';

@@ -1,6 +1,6 @@
 /** Parses a Jinja template into nodes: literal text, `{{ }}` output, and the statements if, for, set and macro. */
 
-import { describeLimit } from '../../../model/config/input-limits.ts';
+import { describeLimit } from '../../../model/input-limits.ts';
 import { PLAYBOOK_LIMITS } from '../playbook-limits.ts';
 import { tokenizeExpression } from './expression-lexer.ts';
 import { type Expression, ExpressionParser } from './expression-parser.ts';

@@ -3,7 +3,7 @@
  * callers. A step is one evaluated expression, or about 32 bytes of allocated memory.
  */
 import { createContext, Script } from 'node:vm';
-import { describeLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
+import { describeLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { PLAYBOOK_LIMITS } from '../playbook-limits.ts';
 import { TemplateError } from './template-error.ts';
 

@@ -1,7 +1,8 @@
 /** Parses tasks, blocks and includes. The parser copies the settings of a block or an import to each task inside it. */
-import { describeLimit } from '../../../model/config/input-limits.ts';
+
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
+import { describeLimit } from '../../../model/input-limits.ts';
 import {
   CONNECTION_TYPES,
   LOOP_KEYWORDS,

@@ -1,10 +1,10 @@
 /** Opens the source files of a playbook and collects the errors in each file, with their positions. */
 
-import { describeLimit, INPUT_LIMITS } from '../../../model/config/input-limits.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { TextSyntax } from '../../../model/config/text/comments.ts';
 import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/validation-problem.ts';
+import { describeLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { TextFileError } from '../../read-text-file.ts';
 import type { SourcePosition } from '../definition/playbook.ts';
 import { PLAYBOOK_LIMITS } from '../playbook-limits.ts';

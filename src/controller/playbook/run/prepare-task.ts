@@ -4,7 +4,7 @@
  * task again later.
  */
 import { dirname, resolve } from 'node:path';
-import { describeLimit } from '../../../model/config/input-limits.ts';
+import { describeLimit } from '../../../model/input-limits.ts';
 import type { Step } from '../../transport/shell/script-step-types.ts';
 import { coerceArgument } from '../definition/coerce-argument.ts';
 import type { HostModule, TaskContext } from '../definition/module.ts';

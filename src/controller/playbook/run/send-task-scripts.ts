@@ -39,6 +39,7 @@ export async function sendSteps(
   const { steps: results } = await connection.runScript([...before, ...steps], {
     signal,
     timeoutMs,
+    cutsOutput: true,
     onStep: (result, index) => {
       if (index >= before.length) onStep?.(result, index - before.length);
       else if (before[index] === READ_PENDING_HANDLERS_STEP)

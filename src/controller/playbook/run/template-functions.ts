@@ -1,7 +1,7 @@
 /** The global functions that templates can call, such as `range` and `lookup`. */
 
-import { INPUT_LIMITS } from '../../../model/config/input-limits.ts';
 import type { Dict } from '../../../model/config/parser/ansible-values.ts';
+import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { buildDict } from '../jinja/data-filters.ts';
 import type { Callable } from '../jinja/evaluate.ts';
 import { bindArguments, type CallArguments } from '../jinja/filter-arguments.ts';

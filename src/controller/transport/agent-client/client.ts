@@ -1,6 +1,7 @@
 /** HTTP/1.1 client for one agent. Requests travel over a stream that is connected to the agent's control socket. */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
 import { AgentFailure, type AgentFailureReason } from './agent-failure.ts';
 import { readBody, sendRequest, toAgentFailure } from './http-request.ts';
@@ -62,11 +63,7 @@ export function createDialer(connection: StreamOpener): Dial {
 }
 
 const REQUEST_TIMEOUT_MS = 15_000;
-/**
- * The size limit for a response. For comparison, the state of 1,000 services with 10 checked realservers each is about
- * 6 MB.
- */
-const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = INPUT_LIMITS.hostOutputBytes;
 
 export function createAgentClient(director: string, dial: Dial): AgentClient {
   const open = async (method: string, path: string, body: unknown, signal: AbortSignal): Promise<IncomingMessage> => {

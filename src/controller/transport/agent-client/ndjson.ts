@@ -3,10 +3,12 @@
  * lines are keep-alives.
  */
 
-/** The size limit for one line. Events are small, so a longer line means that the stream is corrupt. */
-const MAX_LINE_BYTES = 8 * 1024 * 1024;
+import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 
-export async function* splitLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
+export async function* splitLines(
+  chunks: AsyncIterable<Buffer>,
+  maxBytes: number = INPUT_LIMITS.hostOutputBytes,
+): AsyncGenerator<string, void, undefined> {
   let parts: Buffer[] = [];
   let pendingBytes = 0;
   for await (const chunk of chunks) {
@@ -22,7 +24,8 @@ export async function* splitLines(chunks: AsyncIterable<Buffer>): AsyncGenerator
     }
     parts.push(chunk.subarray(start));
     pendingBytes += chunk.length - start;
-    if (pendingBytes > MAX_LINE_BYTES) throw new RangeError(`a line is longer than ${MAX_LINE_BYTES} bytes`);
+    if (pendingBytes > maxBytes)
+      throw new RangeError(`a line is longer than ${formatByteLimit(maxBytes)}, which is the limit`);
   }
   const last = Buffer.concat(parts).toString('utf8').trim();
   if (last !== '') yield last;

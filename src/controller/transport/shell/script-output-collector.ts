@@ -1,9 +1,10 @@
 /**
  * Assembles step results from a script's stdout and stderr. A step is complete when its end marker has arrived on both
  * streams. One stream may be far ahead of the other. Output beyond the per-step limit is dropped, and the result is
- * marked as truncated.
+ * marked as truncated and says so in its stderr.
  */
 
+import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { type Frame, FrameReader } from './output-marker-parser.ts';
 import type { ScriptResult, Step, StepResult } from './script-step-types.ts';
 
@@ -14,10 +15,7 @@ import type { ScriptResult, Step, StepResult } from './script-step-types.ts';
 const MAX_STRAY_OUTPUT_BYTES = 4096;
 
 export interface OutputLimits {
-  /**
-   * The maximum number of stdout bytes kept per step.
-   * @default 8 MiB. For comparison, reading the state of a host with 1,000 services produces less than 1 MiB.
-   */
+  /** The maximum number of stdout bytes kept per step. */
   readonly stdoutBytes?: number;
   /**
    * The maximum number of stderr bytes kept per step.
@@ -52,12 +50,13 @@ interface OutputBuffer {
 export class Transcript {
   readonly #steps: readonly Step[];
   readonly #results: StepResult[] = [];
+  #oversizedStep: string | null = null;
   readonly #out: StreamState;
   readonly #err: StreamState;
 
   constructor(steps: readonly Step[], nonce: string, limits: OutputLimits = {}) {
     this.#steps = steps;
-    this.#out = createStreamState(nonce, limits.stdoutBytes ?? 8 * 1024 * 1024);
+    this.#out = createStreamState(nonce, limits.stdoutBytes ?? INPUT_LIMITS.hostOutputBytes);
     this.#err = createStreamState(nonce, limits.stderrBytes ?? 64 * 1024);
   }
 
@@ -73,6 +72,11 @@ export class Transcript {
   /** Whether the script's end marker has arrived on both streams. */
   get done(): boolean {
     return this.#out.done && this.#err.done;
+  }
+
+  /** The name of the first step whose stdout exceeded the limit, or null. */
+  get oversizedStep(): string | null {
+    return this.#oversizedStep;
   }
 
   result(): ScriptResult {
@@ -103,12 +107,14 @@ export class Transcript {
     const stdout = this.#out.outputs[index];
     const stderr = this.#err.outputs[index];
     if (!exit || !this.#err.exits[index] || !step || !stdout || !stderr) return false;
+    if (stdout.truncated) this.#oversizedStep ??= step.name;
+    const notes = [describeCut('stderr', stderr), describeCut('stdout', stdout)].join('');
     this.#results.push({
       name: step.name,
       exitCode: exit.exitCode,
       failedCommand: exit.exitCode === 0 || 'text' in step ? null : exit.command,
       stdout: decodeBuffer(stdout),
-      stderr: decodeBuffer(stderr),
+      stderr: `${decodeBuffer(stderr)}${notes}`,
       truncated: stdout.truncated || stderr.truncated,
     });
     // Free the raw bytes after decoding, so that a long script does not keep its output twice.
@@ -116,6 +122,10 @@ export class Transcript {
     stderr.chunks.length = 0;
     return true;
   }
+}
+
+function describeCut(stream: string, { truncated, bytes }: OutputBuffer): string {
+  return truncated ? `\nlvsctl: ${stream} was cut at ${formatByteLimit(bytes)}, which is the limit\n` : '';
 }
 
 function createStreamState(nonce: string, limit: number): StreamState {

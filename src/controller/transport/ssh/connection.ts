@@ -128,6 +128,11 @@ export interface RunOptions {
    * @default 120000
    */
   readonly timeoutMs?: number;
+  /**
+   * Set if the script runs a user's commands, or if the caller checks `truncated`. Long output is then cut. Otherwise it
+   * is an error, because a part of a host's answer would be taken for the whole.
+   */
+  readonly cutsOutput?: true;
   /** Called as each step ends. */
   readonly onStep?: (result: StepResult, index: number) => void;
 }

@@ -52,6 +52,7 @@ export type FailureReason =
       readonly exitCode: number | null;
       readonly stderr: string;
     }
+  | { readonly kind: 'output-too-large'; readonly step: string; readonly limitBytes: number }
   | { readonly kind: 'upload'; readonly path: string; readonly stderr: string }
   | { readonly kind: 'file'; readonly file: string; readonly why: string };
 

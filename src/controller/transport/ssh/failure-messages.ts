@@ -1,4 +1,5 @@
 /** Messages and hints for connection failures. */
+import { formatByteLimit } from '../../../model/input-limits.ts';
 import { extractErrorCause, suggestRemedy } from '../shell/error-cause.ts';
 import { type FailureDetails, type FailureReason, NOT_ALLOWED_ANSWER } from './failure-details.ts';
 
@@ -75,6 +76,8 @@ const REASON_FORMATTERS: ReasonFormatters = {
     const during = step === null ? '' : ` during step "${step}"`;
     return `the remote program ${how}${during}${stderr ? `: ${extractErrorCause(stderr)}` : ''}`;
   },
+  'output-too-large': ({ step, limitBytes }) =>
+    `the output of step "${step}" is larger than ${formatByteLimit(limitBytes)}, which is the limit`,
   upload: ({ path, stderr }, { cause }) => {
     const why = stderr || (cause instanceof Error ? cause.message : '');
     return `cannot upload ${path}${why ? `: ${extractErrorCause(why)}` : ''}`;

@@ -4,6 +4,7 @@
  * be mistaken for a marker.
  */
 import { randomBytes } from 'node:crypto';
+import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { PRELUDE } from '../shell/prelude.ts';
 import { renderScript } from '../shell/render-script.ts';
 import { Transcript } from '../shell/script-output-collector.ts';
@@ -37,18 +38,21 @@ export function createRootShell(session: Session): RootShell {
     if (broken) throw broken;
     const nonce = randomBytes(16).toString('hex');
     const script = Buffer.from(renderScript(steps, nonce));
-    const transcript = new Transcript(steps, nonce);
+    const stdoutBytes = options.cutsOutput ? INPUT_LIMITS.commandOutputBytes : INPUT_LIMITS.hostOutputBytes;
+    const transcript = new Transcript(steps, nonce, { stdoutBytes });
     try {
       const shell = started ?? (await begin(script, options));
       if (started) shell.channel.write(script);
       started = shell;
       await readUntilDone(session, shell, transcript, { timeoutMs: getDefaultTimeoutMs(steps), ...options });
-      return transcript.result();
     } catch (error) {
       broken = error instanceof Error ? error : new Error(String(error));
       started?.channel.destroy();
       throw error;
     }
+    const step = transcript.oversizedStep;
+    if (step === null || options.cutsOutput) return transcript.result();
+    throw createConnectionFailure(session.host, 'command', { kind: 'output-too-large', step, limitBytes: stdoutBytes });
   };
   const begin = (script: Buffer, { signal, timeoutMs = SCRIPT_TIMEOUT_MS }: RunOptions): Promise<LaunchedProgram> =>
     launchShell(session, Buffer.concat([Buffer.from(PRELUDE), script]), { signal, timeoutMs });

@@ -1,7 +1,7 @@
 /** Parses a topology and the files that it includes into one YAML tree. The caller supplies the access to files. */
 
+import { describeLimit, formatByteLimit, INPUT_LIMITS } from '../../input-limits.ts';
 import { getParentFolder, resolveFilePath } from '../file-path.ts';
-import { describeLimit, formatByteLimit, INPUT_LIMITS } from '../input-limits.ts';
 import { parseYamlDocument } from '../parser/yaml-document.ts';
 import { createNodeError, type Raw, type RawMap } from '../parser/yaml-node-tree.ts';
 import { YamlSizeGuard } from '../parser/yaml-size.ts';

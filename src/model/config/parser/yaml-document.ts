@@ -17,7 +17,7 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
-import { INPUT_LIMITS } from '../input-limits.ts';
+import { INPUT_LIMITS } from '../../input-limits.ts';
 import { createErrorAt, type Finding, findPosition, type Position } from '../validation-problem.ts';
 import type { Raw, RawTag } from './yaml-node-tree.ts';
 import { TOO_DEEP, TOO_MANY_VALUES, YamlSizeGuard } from './yaml-size.ts';

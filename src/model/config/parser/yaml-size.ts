@@ -3,7 +3,7 @@
  * value, so a check of the parsed tree would come too late.
  */
 
-import { describeLimit, INPUT_LIMITS } from '../input-limits.ts';
+import { describeLimit, INPUT_LIMITS } from '../../input-limits.ts';
 import { type OutlineEntry, YamlOutline } from './yaml-outline.ts';
 
 export const TOO_DEEP = `the value is nested too deeply: ${describeLimit(INPUT_LIMITS.nesting, 'levels')}`;

@@ -62,8 +62,8 @@ export const sync = record('connection sync settings', {
   maxlen: defaulted(
     integer(24, 65515),
     '64',
-    'The maximum size of the connection sync messages that a director sends, in bytes. A director accepts messages of up to 32768 bytes, or of this size if it is larger.',
-    'The default size is small, so that a sync message fills up quickly and is sent sooner. The kernel delays a partly filled message for up to 2s.',
+    'The maximum size of the connection sync messages that a director sends, in bytes. A director accepts messages of up to 32768 bytes, or of this size if it is larger. With the value 64, a busy director without NAT services sends messages of 1232 bytes.',
+    'The default size is small, so that a sync message fills up quickly and is sent sooner. The kernel delays a partly filled message for up to 2s. A busy director fills a large message just as quickly.',
     '128',
   ),
   port: defaulted(
@@ -124,11 +124,11 @@ export const ipvs = record('IPVS settings', {
     '{ tcp: 20m, tcp_fin: 1m, udp: 2m }',
   ),
   connection_table_bits: optional(
-    integer(8, 20),
-    "the kernel's default, 12",
-    'The size of the IPVS connection table: a value of N gives 2^N hash buckets. The size takes effect when the ip_vs module is loaded. If the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted.',
+    integer(8, 27),
+    '18, unless the director already has a larger table',
+    'The size of the IPVS connection table: a value of N gives 2^N hash buckets. The size takes effect when the ip_vs module is loaded. If you set this key and the module is already loaded with another size, `lvsctl plan` warns until the director is rebooted. Linux before 6.5 gets at most 20.',
     '20',
-    "The kernel's default size is enough for most clusters. Lookups become slow only with far more than a million concurrent connections. In a larger table, each additional bucket takes 8 bytes.",
+    "The default takes 2 MiB and has four entries per bucket at a million connections. The kernel's default of 12 would have 244, which every packet must search. A much larger table makes the connections slow to list.",
   ),
   on_start: defaulted(
     oneOf('adopt', 'flush'),

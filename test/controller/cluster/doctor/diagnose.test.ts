@@ -266,6 +266,11 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
     /^host: the conntrack table on web1 is nearly full → ssh web1 sysctl -w net\.netfilter\.nf_conntrack_max=4096$/,
   ],
   [
+    'dropped sync messages',
+    { lb2: { vitals: (vitals) => ({ ...vitals, udpDrops: { 53: 9, 8848: 120 } }) } },
+    /^host: lb2 has dropped 120 connection sync messages/,
+  ],
+  [
     'a smaller MTU',
     {
       web2: { vitals: (vitals) => ({ ...vitals, interfaces: { eth1: { ...vitals.interfaces['eth1']!, mtu: 1400 } } }) },

@@ -20,6 +20,10 @@ class FakeAgent implements DirectorAgent {
   /** One response per call. The last one repeats. */
   connections: Record<string, string>[] = [{}];
   closed: Record<string, string> = {};
+  /** The active connections of each destination, one list per call. The last one repeats. */
+  counters: number[][] = [[]];
+  rate = 0;
+  inSync = true;
   onPost: (path: string) => void = () => {};
 
   constructor(name: string, log: string[], instance: Partial<InstanceState>) {
@@ -30,7 +34,16 @@ class FakeAgent implements DirectorAgent {
 
   async state() {
     const instances = [instanceState(this.instance)];
-    return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances } });
+    const [counts] = this.counters.length > 1 ? this.counters.splice(0, 1) : this.counters;
+    const destinations = counts.map((active, port) => ({
+      port,
+      active,
+      inactive: 0,
+      rates: { connections: this.rate },
+    }));
+    const services = ['10.77.1.100', '10.77.1.102'].map((address) => ({ address, port: 80, mark: null, destinations }));
+    const ipvs = { ...agentState().ipvs, inSync: this.inSync, services };
+    return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances }, ipvs });
   }
 
   async post(path: string, body: object): Promise<void> {
@@ -159,6 +172,13 @@ describe('DR hand-over', () => {
     expect(await run(DR)).toMatchObject({ outcome: 'done', left: null });
   });
 
+  it('leaves the end of the relay to the agents if the count is an estimate', async () => {
+    const { log, lb1, lb2, run } = cluster();
+    [lb1.counters, lb2.counters] = [[[1_000_000]], [[1_000_000]]];
+    expect(await run(DR)).toMatchObject({ outcome: 'done', left: 0, estimated: true });
+    expect(log.filter((line) => line.endsWith('/end'))).toEqual([]);
+  });
+
   it('works with older agents that support neither holds nor ending the relay', async () => {
     const { lb1, lb2, lb3, run } = cluster();
     const give = lb1.onPost;
@@ -208,11 +228,11 @@ describe('NAT hand-over', () => {
     expect(log).toEqual(['lb1 /v1/yield', 'lb2 /v1/relay/end', 'lb1 /v1/lame-duck/end']);
   });
 
-  it('assumes that all connections are lost if the lists were truncated', async () => {
+  it('assumes that all connections are lost if the lists were truncated and the counters miss them', async () => {
     const { lb1, lb2, run } = cluster();
     lb1.connections = [{ truncated: '0A4D0115' }];
     lb2.connections = [{ truncated: '0A4D0115' }];
-    expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 1 });
+    expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 1, estimated: true });
   });
 
   it('waits a whole refresh period for a BACKUP that has just started', async () => {
@@ -223,16 +243,36 @@ describe('NAT hand-over', () => {
     expect(await run(NAT, { mayLose: async () => false })).toMatchObject({ outcome: 'done', lost: 0 });
   });
 
-  it('assumes that all connections are lost if the connection table cannot be read', async () => {
-    const { lb1, run } = cluster();
-    const state = await lb1.state();
-    const destinations = [
-      { forward: 'nat', active: 7 },
-      { forward: 'dr', active: 3 },
-    ];
-    lb1.state = async () => ({ ...state, ipvs: { ...state.ipvs, services: [{ destinations }] } });
+  it('compares the counters if the connection table cannot be read', async () => {
+    const { lb1, lb2, run } = cluster();
     lb1.established = async () => ({ connections: new Map(), isWhole: false });
-    expect(await run(NAT, { mayLose: async () => false })).toEqual({ outcome: 'refused', lost: 7 });
+    [lb1.counters, lb2.counters] = [[[7]], [[2]]];
+    expect(await run(NAT)).toEqual({ outcome: 'refused', lost: 5, estimated: true });
+  });
+
+  it('does not list a large table, and hands over if the counters agree', async () => {
+    const { lb1, lb2, run } = cluster();
+    lb1.established = lb2.established = () => Promise.reject(new Error('listed'));
+    [lb1.counters, lb2.counters] = [[[1_000_000]], [[1_000_000]]];
+    expect(await run(NAT)).toMatchObject({ outcome: 'done', lost: 0, estimated: true });
+  });
+
+  it.each([
+    ['a surplus at another destination', [[50_000, 50_000]], [[49_000, 51_000]], 0, 1000],
+    ['falling traffic', [[90_000], [80_000], [70_000], [60_000]], [[85_000], [75_000]], 0, 0],
+    ['short connections that come and go', [[50_000, 1, 1]], [[0], [50_000, 0, 1], [50_000, 1, 0]], 0, 0],
+    ['the noise of 2,500 new connections per second', [[50_000]], [[49_600]], 2500, 0],
+    ['more than that noise', [[50_000]], [[49_400]], 2500, 600],
+  ])('estimates the loss with %s', async (_what, old, successor, rate, lost) => {
+    const { lb1, lb2, run } = cluster();
+    [lb1.counters, lb2.counters, lb1.rate] = [old, successor, rate];
+    expect(await run(NAT)).toMatchObject({ outcome: lost > 0 ? 'refused' : 'done', lost });
+  });
+
+  it('assumes that all connections are lost if the counters of an agent may be old', async () => {
+    const { lb1, lb2, run } = cluster();
+    [lb1.counters, lb2.counters, lb2.inSync] = [[[50_000]], [[50_000]], false];
+    expect(await run(NAT)).toEqual({ outcome: 'refused', lost: 50_000, estimated: true });
   });
 
   it('changes nothing unless the loss of connections is confirmed', async () => {

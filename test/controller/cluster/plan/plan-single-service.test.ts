@@ -1,9 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  mergeSingleService,
-  parseRunningConfig,
-  preserveSysctls,
-} from '../../../../src/controller/cluster/plan/plan-single-service.ts';
+import { mergeSingleService, preserveSysctls } from '../../../../src/controller/cluster/plan/plan-single-service.ts';
+import { getIntactConfig, parseConfigFile } from '../../../../src/controller/cluster/running-config.ts';
 import {
   renderAgentConfigFile,
   serializeAgentConfig,
@@ -56,9 +53,10 @@ describe('applying a single service', () => {
 
   it('parses the running configuration only if it is intact', () => {
     const file = renderAgentConfigFile(serializeAgentConfig(BEFORE, 'lb1'), digest(serializeConfigForHash(BEFORE)), 7);
-    expect(serializeConfigForHash(parseRunningConfig(file, digest)!)).toBe(serializeConfigForHash(BEFORE));
-    expect(parseRunningConfig(file.replace('wrr', 'wlc'), digest)).toBeNull();
-    expect(parseRunningConfig(file.slice(0, 200), digest)).toBeNull();
+    const parse = (text: string) => getIntactConfig(parseConfigFile(text), digest);
+    expect(serializeConfigForHash(parse(file)!)).toBe(serializeConfigForHash(BEFORE));
+    expect(parse(file.replace('wrr', 'wlc'))).toBeNull();
+    expect(parse(file.slice(0, 200))).toBeNull();
   });
 
   it('preserves per-host sysctls, which are not in the agent configuration', () => {

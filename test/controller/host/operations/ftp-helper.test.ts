@@ -22,7 +22,7 @@ it.each([
   ['listen: [10.0.0.9:2121, 10.0.0.9:21], mode: nat, ftp: true', true, 'options ip_vs_ftp ports=21,2121\n'],
 ])('selects the helper and its options for %s', (keys, isLoaded, options) => {
   const { modules, director } = buildDirector(keys);
-  expect([modules.some(({ name }) => name === 'ip_vs_ftp'), renderModuleOptions(director)]).toEqual([
+  expect([modules.some(({ name }) => name === 'ip_vs_ftp'), renderModuleOptions(director, null)]).toEqual([
     isLoaded,
     options,
   ]);

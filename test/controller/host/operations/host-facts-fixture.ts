@@ -7,6 +7,7 @@ import { needsRouteWatcher } from '../../../../src/controller/host/desired/route
 import type { AgentFacts } from '../../../../src/controller/host/facts/agent-status.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { addOtherShares } from '../../../../src/controller/host/operations/cluster-shares.ts';
+import { chooseConnectionTableBits } from '../../../../src/controller/host/operations/connection-table-size.ts';
 import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { type Address, parseAddress } from '../../../../src/model/address.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
@@ -90,7 +91,12 @@ export function convergedFacts(desired: DesiredHost): HostFacts {
   const route = placed.returnRoute;
   const unit = { active: true, enabled: true, stale: false };
   const shared = addOtherShares(desired, freshFacts());
-  const files = buildManagedFiles(shared, desired.sysctls, { networkd: false, networkManager: false }, digest);
+  const files = buildManagedFiles(
+    shared,
+    desired.sysctls,
+    { networkd: false, networkManager: false, connectionTableBits: chooseConnectionTableBits(desired, freshFacts()) },
+    digest,
+  );
   return freshFacts({
     modules: Object.fromEntries(desired.modules.map(({ name }) => [name, 'loaded'])),
     sysctls: desired.sysctls,

@@ -73,7 +73,9 @@ describe('transcript', () => {
       transcript.push(stream, encode('cdef'));
       transcript.push(stream, frame('E 0 0 -'));
     }
-    expect(transcript.result().steps[0]).toMatchObject({ stdout: 'abcd', stderr: 'ab', truncated: true });
+    expect(transcript.result().steps[0]).toMatchObject({ stdout: 'abcd', truncated: true });
+    expect(transcript.result().steps[0].stderr).toMatch(/^ab\n.*stderr was cut at 2 bytes.*stdout was cut at 4 bytes/s);
+    expect(transcript.oversizedStep).toBe('one');
   });
 
   it('decodes characters split across chunks and replaces invalid bytes', () => {

@@ -2,7 +2,7 @@
  * Expands keepalived.conf into plain lines. It removes comments, and resolves includes, `@host` conditions, `$NAME`
  * parameters, `~SEQ` and `~LST` (keepalived.conf(5), "Advanced configuration").
  */
-import { describeLimit } from '../../../../model/config/input-limits.ts';
+import { describeLimit } from '../../../../model/input-limits.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { parseRepetition } from './repetitions.ts';

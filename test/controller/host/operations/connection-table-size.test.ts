@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { buildManagedFiles } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { parseConnectionTable } from '../../../../src/controller/host/facts/ipvs-connection-table-size.ts';
-import { listConnectionTableWarnings } from '../../../../src/controller/host/operations/connection-table-warnings.ts';
+import {
+  chooseConnectionTableBits,
+  listConnectionTableWarnings,
+} from '../../../../src/controller/host/operations/connection-table-size.ts';
+import { buildDesiredFiles } from '../../../../src/controller/host/operations/managed-files.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';
 
@@ -14,14 +17,14 @@ function lb1(connectionTableBits: number | null, name = 'dr') {
 }
 
 function options(desired: ReturnType<typeof lb1>): string | undefined {
-  const files = buildManagedFiles(desired, {}, { networkd: false, networkManager: false }, () => 'x');
+  const files = buildDesiredFiles(desired, freshFacts(), { digest: () => 'x' });
   return files.find(({ path }) => path === '/etc/modprobe.d/lvsctl.conf')?.content;
 }
 
 describe('connection table size', () => {
-  it('is written to modprobe.d only if it is set and the director has services', () => {
+  it('is written to modprobe.d only if the director has services', () => {
     expect(options(lb1(20))).toContain('\noptions ip_vs conn_tab_bits=20\n');
-    expect(options(lb1(null))).toBeUndefined();
+    expect(options(lb1(null))).toContain('conn_tab_bits=18\n');
     expect(options(lb1(20, 'vrrp-only'))).toBeUndefined();
   });
 
@@ -41,6 +44,17 @@ describe('connection table size', () => {
     { bits: null, builtIn: false },
   ])('causes no warning if the size matches or the module is not loaded: %j', (connectionTable) => {
     expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([]);
+  });
+
+  it.each([
+    [null, 12, '6.1.0', 18, []],
+    [null, 22, '6.12.0', null, []],
+    [24, 24, '6.12.0', 24, []],
+    [24, 20, '6.1.0', 20, [expect.stringContaining('Linux 6.1.0 allows only 2^20')]],
+  ])('with %s in the topology and %s on Linux %s, is %s', (wanted, bits, kernel, expected, warnings) => {
+    const facts = freshFacts({ connectionTable: { bits, builtIn: false }, system: { ...freshFacts().system, kernel } });
+    expect(chooseConnectionTableBits(lb1(wanted), facts)).toBe(expected);
+    expect(listConnectionTableWarnings(lb1(wanted), facts)).toEqual(warnings);
   });
 
   it('is parsed from the module parameter, and initstate identifies a loadable module', () => {

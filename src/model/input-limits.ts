@@ -21,6 +21,14 @@ export const INPUT_LIMITS = {
   destinations: 200_000,
   /** Pairs of a destination and one of its health checks. */
   checks: 400_000,
+  /** Bytes in the configuration that an agent receives. 1,000 checked destinations take about 0.45 MB. */
+  agentConfigBytes: 64 * 1024 * 1024,
+  /** Bytes in one answer of a host or an agent. The state of an agent is smaller than its configuration. */
+  hostOutputBytes: 256 * 1024 * 1024,
+  /** Bytes in a file that lvsctl writes to a host and reads back. */
+  managedFileBytes: 1024 * 1024,
+  /** Bytes that are kept of the output of a user's command. */
+  commandOutputBytes: 8 * 1024 * 1024,
   /** Hosts in an inventory, after ranges such as `web[01:20]` are expanded. */
   inventoryHosts: 100_000,
   /** Evaluated expressions, loop passes and list items in the templates of one task on one host. */
@@ -31,11 +39,17 @@ export const INPUT_LIMITS = {
 
 /** Returns the text that all refusals share, such as `more than 20,000 services, which is the limit`. */
 export function describeLimit(limit: number, things: string): string {
+  return `more than ${formatCount(limit)} ${things}, which is the limit`;
+}
+
+/** Returns a number with thousands separators, such as `36,800`. */
+export function formatCount(count: number): string {
   // toLocaleString would load the locale data, which delays the start of every command.
-  return `more than ${String(limit).replace(/\B(?=(?:\d{3})+$)/g, ',')} ${things}, which is the limit`;
+  return String(count).replace(/\B(?=(?:\d{3})+$)/g, ',');
 }
 
 /** Returns a size limit as text, such as `16 MiB`. */
 export function formatByteLimit(bytes: number): string {
+  if (bytes < 1024) return `${bytes} bytes`;
   return bytes >= 1024 * 1024 ? `${bytes / (1024 * 1024)} MiB` : `${bytes / 1024} KiB`;
 }

@@ -1,0 +1,43 @@
+/**
+ * Chooses the size of connection sync messages. The kernel holds back a partly filled message for up to 3 s, so a quiet
+ * director sends one entry per message. A busy one fills a large message in milliseconds. Does no I/O.
+ */
+import type { Config } from '../../model/config/config.ts';
+import { MAX_REFRESH_PERIOD_MS } from '../../model/config/connection-sync.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+
+/** The default of `sync.maxlen`. */
+const SMALL_BYTES = 64;
+/** 34 IPv4 entries, in a datagram that no IPv6 link has to fragment. */
+const LARGE_BYTES = 1_232;
+const BUSY_ENTRIES_PER_SECOND = 2_000;
+
+export interface SyncLoad {
+  readonly table: readonly ServiceEntry[];
+  /** Whether all peers accept large messages, which release 0.1.0 does not. Undefined if a peer has not been heard. */
+  readonly peersAcceptLarge: boolean | undefined;
+}
+
+/** @param runningBytes - the size that the sending daemon uses now */
+export function chooseMessageSize(
+  { sync, services }: Config,
+  { table, peersAcceptLarge }: SyncLoad,
+  runningBytes: number | undefined,
+): number {
+  // No relay saves a NAT connection whose entry is still held back when the VIP moves.
+  const hasNat = services.some(({ mode }) => mode === 'nat');
+  if (sync.maxlen !== SMALL_BYTES || sync.unmanagedPeers || hasNat || peersAcceptLarge === false) return sync.maxlen;
+  const rate = estimateEntriesPerSecond(table);
+  // A new size restarts the daemon, which discards the message that it holds. Without traffic it holds none.
+  const isLarge = runningBytes === LARGE_BYTES ? rate > 0 : peersAcceptLarge && rate >= BUSY_ENTRIES_PER_SECOND;
+  return isLarge ? LARGE_BYTES : SMALL_BYTES;
+}
+
+/** A connection is synced when it opens, when it closes, and at its first packet in each refresh period. */
+function estimateEntriesPerSecond(table: readonly ServiceEntry[]): number {
+  let total = 0;
+  for (const { destinations } of table)
+    for (const { active, rates } of destinations)
+      if (rates) total += Math.min(rates.inPackets, 2 * rates.connections + (active * 1_000) / MAX_REFRESH_PERIOD_MS);
+  return total;
+}
