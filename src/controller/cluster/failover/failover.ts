@@ -77,6 +77,8 @@ interface Counts {
   readonly lost: number;
   /** Set if `lost` or `left` comes from the kernel's counters, because the connections could not be listed. */
   readonly estimated?: true;
+  /** Set if `left` is null although lvsctl waited, because the counters were useless too. */
+  readonly uncounted?: true;
 }
 
 export type HandOverResult =
@@ -103,7 +105,9 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
     const left = options.waitMs > 0 ? await waitForRelayedConnections(options) : undefined;
-    return { outcome: 'done', seconds: transfer.seconds, left: left?.count ?? null, ...toCounts(left) };
+    const done = { outcome: 'done', seconds: transfer.seconds } as const;
+    if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
+    return { ...done, left: left?.count ?? null, ...toCounts(left) };
   } finally {
     await releaseHolds();
   }
@@ -195,9 +199,9 @@ function describeSuccessorState(state: AgentState, name: string): string {
 /**
  * Waits after a hand-over until IPVS has synced the old MASTER's connections to the new MASTER. Until then, the new
  * MASTER forwards their packets to the old MASTER.
- * @returns the connections that are still not synced, or undefined if they cannot be counted
+ * @returns the connections that are still not synced
  */
-async function waitForRelayedConnections(options: HandOverOptions): Promise<UnsyncedCount | undefined> {
+async function waitForRelayedConnections(options: HandOverOptions): Promise<UnsyncedCount> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
@@ -216,7 +220,7 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
   });
   // An estimate can miss a few connections, so the agents then end the relay themselves.
   if (left.count === 0 && !left.isEstimate) await endRelay(options);
-  return left.isUnknown ? undefined : left;
+  return left;
 }
 
 /**
@@ -238,6 +242,10 @@ async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
 
 function ignoreHostError(error: unknown): void {
   if (!(error instanceof HostError)) throw error;
+}
+
+export function describeUncounted({ from, to }: FailoverMove): string {
+  return `cannot tell whether ${to} knows all connections of ${from}: neither the table nor current counters could be read`;
 }
 
 export function formatConnectionCount(count: number, isEstimate = false): string {

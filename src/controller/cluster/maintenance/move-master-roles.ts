@@ -3,7 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { selectNextInstances } from '../failover/batch-moves.ts';
-import { formatConnectionCount, handOver } from '../failover/failover.ts';
+import { describeUncounted, formatConnectionCount, handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import type { PollClock } from '../poll-clock.ts';
@@ -79,7 +79,8 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
     mayLose: async () => false,
   });
   if (result.outcome === 'done') for (const caveat of move.caveats ?? []) options.warn(caveat);
-  if (result.outcome === 'done' && result.estimated)
+  if (result.outcome === 'done' && result.uncounted) options.warn(describeUncounted(move));
+  else if (result.outcome === 'done' && result.estimated)
     options.warn(
       `the connections of ${move.from} could not be listed, so only the counters show what ${move.to} knows`,
     );

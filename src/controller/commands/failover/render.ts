@@ -2,7 +2,7 @@
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { formatInstanceNames, listParts } from '../../cluster/failover/batch-moves.ts';
-import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
+import { describeUncounted, formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import type { FailoverPlan } from '../../cluster/failover/failover-plan.ts';
 import type { Output } from '../../output/output.ts';
@@ -29,7 +29,7 @@ function printRefusal(
 function printSuccess(
   output: Output,
   move: FailoverMove,
-  { seconds, left, lost, estimated }: Extract<HandOverResult, { outcome: 'done' }>,
+  { seconds, left, lost, estimated, uncounted }: Extract<HandOverResult, { outcome: 'done' }>,
 ): void {
   const names = formatInstanceNames(move.instances);
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
@@ -39,16 +39,17 @@ function printSuccess(
   const synced = move.caveats === undefined ? 'all connections' : 'all other connections';
   if (estimated && !left && lost === 0)
     output.text(
-      `estimate from the counters, because the table could not be listed: ${move.to} knows ${synced} of ${move.from}`,
+      `estimate from the counters, because the table could not be listed: ${move.to} knows ${left === null ? 'the NAT connections' : synced} of ${move.from}`,
     );
   else if (left === 0 && move.relayed.length > 0 && !estimated)
     output.text(`${synced} of ${move.from} are synced to ${move.to}`);
-  if (left !== null && left > 0) {
+  if (uncounted) output.warn(describeUncounted(move));
+  else if (left)
     output.warn(
       `${formatConnectionCount(left, estimated)} not yet synced to ${move.to}, which relays their packets to ${move.from}`,
     );
+  if (uncounted || left)
     output.note(`hint: keep ${move.from} running until these connections end, for at most 10 minutes`);
-  }
 }
 
 function formatSyncGroupNote({ instances, parts }: FailoverMove): string {

@@ -169,7 +169,7 @@ describe('DR hand-over', () => {
   it('returns no count if the connection list was truncated', async () => {
     const { lb1, run } = cluster();
     lb1.connections = [{ truncated: '0A4D0115' }];
-    expect(await run(DR)).toMatchObject({ outcome: 'done', left: null });
+    expect(await run(DR)).toMatchObject({ outcome: 'done', left: null, uncounted: true });
   });
 
   it('leaves the end of the relay to the agents if the count is an estimate', async () => {
