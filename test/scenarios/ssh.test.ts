@@ -145,12 +145,26 @@ describe('scripts', () => {
     expect(execFileSync('readlink', [join(place, 'link')], { encoding: 'utf8' })).toBe('/tmp\n');
   });
 
-  it('truncates large output and flags the step as truncated', async () => {
+  it('returns a large answer whole, and fails with the name of the limit beyond it', async () => {
     await withConnection(sshd.host, async (connection) => {
-      const { steps } = await connection.runScript([
-        { name: 'huge', text: 'head -c 30000000 /dev/zero; head -c 3000000 /dev/zero >&2' },
-        { name: 'after', text: 'echo after' },
-      ]);
+      const read = (size: string) => connection.runScript([{ name: 'read', text: `head -c ${size} /dev/zero` }]);
+      expect((await read('30000000')).steps[0]?.stdout.length).toBe(30_000_000);
+      const failure = await expectFailure(read('257M'));
+      expect(failure.message).toContain('the output of step "read" is larger than 256 MiB, which is the limit');
+      expect((await read('1')).steps[0]?.stdout).toBe('\0');
+    });
+  });
+
+  it("truncates the large output of a user's command, and says so", async () => {
+    await withConnection(sshd.host, async (connection) => {
+      const { steps } = await connection.runScript(
+        [
+          { name: 'huge', text: 'head -c 30000000 /dev/zero; head -c 3000000 /dev/zero >&2' },
+          { name: 'after', text: 'echo after' },
+        ],
+        { cutsOutput: true },
+      );
+      expect(steps[0]?.stderr.slice(-100)).toContain('stdout was cut at 8 MiB');
       expect(steps[0]).toMatchObject({ exitCode: 0, truncated: true });
       expect(steps[0]?.stdout.length).toBe(8 * 1024 * 1024);
       expect(steps[1]).toMatchObject({ stdout: 'after\n', truncated: false });
