@@ -58,7 +58,7 @@ export class ApplyVerifier {
     return this.#reportErrors(run, changing[0] ?? run.hosts[0], async () => {
       const views = await readDirectors(this.access);
       this.#baseline = changing.length === 0 ? null : await takeBaseline(this.access, views, run.shared, changedHosts);
-      // A director without a baseline gets its whole table anew.
+      // Without a baseline, a change of a director can affect every path.
       this.#sample =
         this.#baseline?.sample ??
         samplePaths(this.access.config.services, (_service, { name }) => changing.length > 0 || changedHosts.has(name));

@@ -24,7 +24,10 @@ const NOISE_FACTOR = 10;
 export interface UnsyncedCount {
   readonly count: number;
   readonly isEstimate: boolean;
-  /** Set if the counters are useless too. `count` is then the number of all known connections. */
+  /**
+   * Set if the counters are useless too. `count` is then the number of all known connections, and at least 1, so that
+   * an unknown loss never passes as no loss.
+   */
   readonly isUnknown?: true;
 }
 
@@ -66,7 +69,7 @@ export function createUnsyncedCounter(query: UnsyncedQuery): () => Promise<Unsyn
     const total = sum([...last.values()].map(({ active }) => active));
     // The counters of a table that the agent cannot read or program may be old.
     if ([before, known, after].some(({ ipvs }) => !ipvs.inSync) || (total === 0 && seenCount > 0))
-      return { count: Math.max(total, seenCount), isEstimate: true, isUnknown: true };
+      return { count: Math.max(total, seenCount, 1), isEstimate: true, isUnknown: true };
     shortfalls = findShortfalls({ first, synced, last }, shortfalls);
     return { count: sum([...shortfalls.values()]), isEstimate: true };
   };

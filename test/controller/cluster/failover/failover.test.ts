@@ -275,6 +275,13 @@ describe('NAT hand-over', () => {
     expect(await run(NAT)).toEqual({ outcome: 'refused', lost: 50_000, estimated: true });
   });
 
+  it('asks before a NAT failover if the table cannot be read and old counters show no connection', async () => {
+    const { lb1, lb2, run } = cluster();
+    lb1.established = async () => ({ connections: new Map(), isWhole: false });
+    [lb1.counters, lb2.counters, lb1.inSync] = [[[0]], [[0]], false];
+    expect(await run(NAT)).toEqual({ outcome: 'refused', lost: 1, estimated: true });
+  });
+
   it('changes nothing unless the loss of connections is confirmed', async () => {
     const { log, lb1, run } = cluster();
     lb1.connections = [{ a: '0A4D0115', b: '0A4D0115' }];
