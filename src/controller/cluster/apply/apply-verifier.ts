@@ -13,7 +13,7 @@ import { hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification, toReport } from '../verify/verdict.ts';
 import { type ClusterAccess, readDirectors, verifyCluster, verifyClusterPaths } from '../verify/verify-cluster.ts';
-import { type ApplyBaseline, takeBaseline } from './baseline.ts';
+import { type ApplyBaseline, describeChangedHosts, takeBaseline } from './baseline.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 import { listJoiningInstances } from './join-instances.ts';
 import { removeAddedVips } from './prepare-realservers.ts';
@@ -53,7 +53,7 @@ export class ApplyVerifier {
   /** Records the state before the change. @param hosts - the hosts that the apply will change */
   async takeBaseline(run: Run, hosts: readonly HostRun[]): Promise<boolean> {
     const changing = hosts.filter(isDirector);
-    const changedHosts = new Set(hosts.map(({ target }) => target.wanted.host));
+    const changedHosts = describeChangedHosts(hosts, run.shared);
     this.#factsBefore = new Map(run.hosts.map((host) => [host, host.facts]));
     return this.#reportErrors(run, changing[0] ?? run.hosts[0], async () => {
       const views = await readDirectors(this.access);
@@ -61,7 +61,10 @@ export class ApplyVerifier {
       // Without a baseline, a change of a director can affect every path.
       this.#sample =
         this.#baseline?.sample ??
-        samplePaths(this.access.config.services, (_service, { name }) => changing.length > 0 || changedHosts.has(name));
+        samplePaths(
+          this.access.config.services,
+          (_service, { name }) => changing.length > 0 || changedHosts.all.has(name),
+        );
       const isFirstApply = views.every(({ state }) => state === null);
       const previous = this.#baseline?.config ?? (isFirstApply ? { services: [] } : this.access.config);
       const added = this.access.config.services.filter(

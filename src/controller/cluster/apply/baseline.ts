@@ -4,13 +4,16 @@ import type { Config } from '../../../model/config/config.ts';
 import { getSyncInterface } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countServingRoles } from '../../../model/status/external-vips.ts';
-import type { ClusterContext } from '../plan/plan.ts';
+import { planHostChanges } from '../../host/operations/host-changes.ts';
+import { restoreSysctls, setSysctls } from '../../host/operations/sysctls.ts';
+import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import { SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { getIntactConfig, readConfigFile } from '../running-config.ts';
-import { findAffectedPaths, type PathSample, samplePaths } from '../verify/path-sample.ts';
+import { type ChangedHosts, findAffectedPaths, type PathSample, samplePaths } from '../verify/path-sample.ts';
 import type { Baseline } from '../verify/regressions.ts';
 import { type Verification, verifyState } from '../verify/state-verification.ts';
 import { type ClusterAccess, verifyClusterPaths } from '../verify/verify-cluster.ts';
+import type { HostRun } from './execute-host-commands.ts';
 
 /** A configuration to which a director can return. */
 export interface PreviousConfig {
@@ -26,6 +29,16 @@ export interface ApplyBaseline extends Baseline {
   readonly sample: PathSample;
 }
 
+/** @param hosts - the hosts that the apply will change */
+export function describeChangedHosts(hosts: readonly HostRun[], shared: ClusterContext): ChangedHosts {
+  const changesSysctls = ({ target, facts }: HostRun): boolean =>
+    planHostChanges(target.wanted, facts, buildHostContext(facts, shared)).steps.some(
+      ({ name }) => name === setSysctls.name || name === restoreSysctls.name,
+    );
+  const toNames = (some: readonly HostRun[]): Set<string> => new Set(some.map(({ target }) => target.wanted.host));
+  return { all: toNames(hosts), withSysctls: toNames(hosts.filter(changesSysctls)) };
+}
+
 /**
  * Returns the baseline, or null if there is nothing to protect: no director runs yet, or the new configuration already
  * serves the clients.
@@ -34,7 +47,7 @@ export async function takeBaseline(
   access: ClusterAccess,
   views: Verification['views'],
   shared: ClusterContext,
-  changedHosts: ReadonlySet<string>,
+  changedHosts: ChangedHosts,
 ): Promise<ApplyBaseline | null> {
   const running = views.flatMap(({ director, state }) => (state?.config.hash ? [{ director, state }] : []));
   const reference = chooseReference(running, shared.configHash);

@@ -53,12 +53,17 @@ export function samplePaths(
   return { omitted, tested: count(tested), total: count(all) };
 }
 
-/**
- * Returns the test for the paths that an apply can affect.
- * @param changedHosts - the hosts whose own settings the apply changes
- */
-export function findAffectedPaths(before: Config, after: Config, changedHosts: ReadonlySet<string>): IsAffected {
-  if (describeSharedSettings(before) !== describeSharedSettings(after)) return () => true;
+export interface ChangedHosts {
+  /** The hosts whose own settings the apply changes. */
+  readonly all: ReadonlySet<string>;
+  /** Those that get other sysctl values. The directors' stored configuration does not contain the `sysctl` keys. */
+  readonly withSysctls: ReadonlySet<string>;
+}
+
+/** Returns the test for the paths that an apply can affect. */
+export function findAffectedPaths(before: Config, after: Config, hosts: ChangedHosts): IsAffected {
+  const hasDirectorSysctls = after.directors.some(({ name }) => hosts.withSysctls.has(name));
+  if (hasDirectorSysctls || describeSharedSettings(before) !== describeSharedSettings(after)) return () => true;
   const changedVips = new Set<string>(
     listChanged(before.instances, after.instances).flatMap(({ vips, extraVips }) =>
       [...vips, ...extraVips].map(({ address }) => address),
@@ -77,7 +82,8 @@ export function findAffectedPaths(before: Config, after: Config, changedHosts: R
   const withoutLogin = ({ realservers }: Config) => realservers.map((host) => ({ ...host, ssh: {}, sysctl: {} }));
   const realservers = new Set([
     ...listChanged(withoutLogin(before), withoutLogin(after)).map(({ name }) => name),
-    ...[...changedHosts].filter((name) => !explained.has(name)),
+    ...[...hosts.all].filter((name) => !explained.has(name)),
+    ...hosts.withSysctls,
   ]);
   return (service, { name }) => realservers.has(name) || (changed.get(service.name)?.has(name) ?? true);
 }

@@ -18,9 +18,11 @@ it.each([
   ['the VRRP instance', TEXT.replace('vrid: 51', 'vrid: 52'), [], 1600],
   ['the firewall', `${TEXT}firewall: manage\n`, [], 1600],
   ['the address of a director', TEXT.replace('10.77.1.12', '10.77.1.13'), [], 1600],
-])('tests every path that a change of %s affects, and a sample', (_what, text, hosts, affected) => {
+  ["a director's sysctl", TEXT, ['lb2'], 1600, ['lb2']],
+  ["a scheduler and a realserver's sysctl", renderLargeTopology(100, 'rr'), ['lb1', 'r3'], 115, ['r3']],
+])('tests every path that a change of %s affects, and a sample', (_what, text, hosts, affected, withSysctls = []) => {
   const { config } = storedConfig(text);
-  const isAffected = findAffectedPaths(before, config, new Set(hosts));
+  const isAffected = findAffectedPaths(before, config, { all: new Set(hosts), withSysctls: new Set(withSysctls) });
   const { omitted, tested, total } = samplePaths(config.services, isAffected);
   const paths = config.services.flatMap((service) => service.realservers.map((own) => [service, own]));
   const wanted = paths.filter((path) => isAffected(...path));
