@@ -1,6 +1,8 @@
 /** Support for tests of whole clusters: runs lvsctl as a user would, and queries the lab's machines. */
+
 import { resolve } from 'node:path';
 import { execa } from 'execa';
+import { expect } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { type Host, MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
@@ -123,6 +125,19 @@ export async function sh(lab: Lab, host: Host, text: string): Promise<string> {
 export async function findVrrpPid(lab: Lab, machine: Machine): Promise<string> {
   const listening = await sh(lab, machine, "ss -xlpH | grep '/run/lvs-agent/vrrp.sock' || :");
   return /pid=(\d+)/.exec(listening)?.[1] ?? '';
+}
+
+/**
+ * Runs `work` and requires that systemd neither stops nor restarts lvs-vrrp. The unit loses its real-time priority
+ * first: with one processor, systemd otherwise never sees the last message of a process, as it does with several.
+ */
+export async function withoutVrrpRestart<Result>(lab: Lab, machine: Machine, work: () => Promise<Result>) {
+  const readUnit = () => sh(lab, machine, 'systemctl show -p InvocationID,SubState,DropInPaths lvs-vrrp');
+  const before = await readUnit();
+  await sh(lab, machine, `chrt -a -o -p 0 ${await findVrrpPid(lab, machine)}`);
+  const result = await work();
+  expect(await readUnit()).toBe(before);
+  return result;
 }
 
 /** Returns the path of a topology in test/lab/situations, such as `cluster/base`. */

@@ -5,8 +5,17 @@ import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import {
+  findArpResponders,
+  findVipOwners,
+  lvsctl,
+  sendRequests,
+  sh,
+  topologyPath,
+  withoutVrrpRestart,
+} from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.100';
@@ -28,6 +37,17 @@ async function succeed(...args: string[]) {
   const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', path, '--json']);
   expect(exitCode, stdout + stderr).toBe(0);
   return JSON.parse(stdout);
+}
+
+async function upgradeMaster() {
+  await withoutFailedRequests(lab(), [URL], () => withoutVrrpRestart(lab(), 'lb1', () => succeed('apply', '--yes')));
+  expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+}
+
+/** Returns the exit code of a plan, and whether it warns of a postponed restart. */
+async function readPlan() {
+  const { exitCode, stdout, stderr } = await lvsctl(lab(), ['plan', path]);
+  return { exitCode, isPostponed: (stdout + stderr).includes('lvs-vrrp.service keeps its old systemd settings') };
 }
 
 async function expectLosslessFailovers(release: string) {
@@ -84,10 +104,22 @@ it('release 0.1.0 ends a timed weight, exchanges drains beside a block, and gets
   expect(await split()).toEqual({ web1: 4, web2: 2 });
   await expect.poll(split, { timeout: 20_000 }).toEqual({ web1: 2, web2: 4 });
 
-  await succeed('apply', '--yes');
+  await upgradeMaster();
   const blocks = { entries: [{ network: '10.77.1.201' }], inSync: true };
   await expect.poll(readStates, { timeout: 10_000 }).toMatchObject([{ blocks }, { blocks }]);
   await succeed('unblock', '--all');
+});
+
+it('the upgraded MASTER gets the new settings of lvs-vrrp when it is BACKUP', async () => {
+  const readSandbox = () =>
+    sh(lab(), 'lb1', 'grep ^Seccomp_filters /proc/$(systemctl show -P MainPID lvs-vrrp)/status');
+  const before = await readSandbox();
+  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: true });
+  await succeed('failover', '--to', 'lb2');
+  expect(await readPlan()).toEqual({ exitCode: 2, isPostponed: false });
+  await withoutFailedRequests(lab(), [URL], () => succeed('apply', '--yes'));
+  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+  expect(await readSandbox()).not.toBe(before);
 });
 
 it('a pair of release 0.6.0 and this release fails over both ways, and a drain ends by the sockets', async () => {
@@ -101,3 +133,8 @@ it('a pair of release 0.6.0 and this release fails over both ways, and a drain e
   });
   expect(await succeed('status')).toMatchObject({ alarms: [] });
 }, 900_000);
+
+it('the MASTER of release 0.6.0 is upgraded without a restart of lvs-vrrp', async () => {
+  await upgradeMaster();
+  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+});

@@ -1,7 +1,7 @@
 /** Tests the systemd units on real hosts: their sandbox, their failures, and what they restore. */
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
-import { apply, findVrrpPid, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import { apply, findVrrpPid, lvsctl, sendRequests, sh, topologyPath, withoutVrrpRestart } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
@@ -23,6 +23,14 @@ it('lvs-vrrp has real-time priority, and an exposure of at most 3.0', async () =
   expect(await sh(lab(), 'lb1', `chrt -p ${await findVrrpPid(lab(), 'lb1')}`)).toContain('SCHED_RR');
   const verdict = await sh(lab(), 'lb1', 'systemd-analyze security lvs-vrrp.service | tail -1');
   expect(Number(/: (\d+\.\d)/.exec(verdict)?.[1]), verdict).toBeLessThanOrEqual(3);
+});
+
+it('lvs-vrrp keeps running after a reload', async () => {
+  const before = await findVrrpPid(lab(), 'lb2');
+  await withoutVrrpRestart(lab(), 'lb2', async () => {
+    await sh(lab(), 'lb2', 'systemctl reload lvs-vrrp');
+    await expect.poll(() => findVrrpPid(lab(), 'lb2'), { timeout: 30_000 }).not.toBeOneOf([before, '']);
+  });
 });
 
 it('a NAT realserver serves again after its interface has lost its address', async () => {

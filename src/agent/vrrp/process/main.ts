@@ -1,6 +1,6 @@
 /** Assembles the VRRP process: event loop, supervisor socket, configuration file and watchdog. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
@@ -85,8 +85,9 @@ export function startVrrpProcess(
   };
   heartbeat();
   manager.ready();
+  rmSync(`${paths.socket}.reloading`, { force: true }); // Ends the reload of the unit (see agent-units.ts).
+  // No STOPPING=1: the unit goes on after a reload, and systemd would kill it when the stop times out.
   return async (release) => {
-    manager.stopping();
     await loop.stop(release); // Reports and watchdog pings continue while the loop waits for successors.
     cancel();
     sendNotifications();

@@ -21,6 +21,7 @@ import { checkFileSizes } from '../../host/operations/size-preconditions.ts';
 import { listSysctlFileWarnings } from '../../host/operations/sysctl-conflicts.ts';
 import { listUnpreparedServices } from '../../host/operations/unprepared-realservers.ts';
 import { listVrrpFaultWarnings } from '../../host/operations/vrrp-fault-warnings.ts';
+import { listVrrpUnitWarnings } from '../../host/operations/vrrp-service.ts';
 import type { HostFailure } from '../host-failure.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 import { listCleanUpChanges, listLeftOverWarnings, type RemovedHosts } from '../removed-hosts/removed-hosts-plan.ts';
@@ -140,7 +141,8 @@ function planHost(
     ...(shared.firewall === 'ignore' ? [] : [listFirewallWarnings]),
     listSysctlFileWarnings,
     listUnnamedShareWarnings,
-  ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts));
+    listVrrpUnitWarnings,
+  ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts, context));
   const unmanaged = wanted.director !== null && isKeepalivedRunning(snapshot.facts);
   const cleanUps = wanted.director === null ? [] : listCleanUpChanges(shared.removed);
   const marked = [...listPinChanges(shared.pins, snapshot), ...changes, ...cleanUps];

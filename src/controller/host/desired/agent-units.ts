@@ -36,6 +36,8 @@ export const AGENT_PATHS = {
    * process hands its VIPs over to another director before it exits.
    */
   handover: '/run/lvs-agent/handover',
+  /** A marker file that a new VRRP process deletes when it is active. */
+  reloading: '/run/lvs-agent/vrrp.sock.reloading',
 } as const;
 
 /**
@@ -184,8 +186,7 @@ export const VRRP_NODE_OPTIONS = [
  * without interrupting VRRP. Real-time CPU use is limited, so an endless loop is killed before it blocks a CPU. systemd
  * sends SIGTERM only to `twin`, which forwards the signal once.
  *
- * Any change to the unit text, even to a comment, makes the next `lvsctl apply` restart the VRRP unit instead of
- * reloading it.
+ * Any change to the unit text, even to a comment, needs a restart, which a MASTER postpones (see vrrp-service.ts).
  *
  * A marker file tells the VRRP process to hand over its VIPs when it stops. Usually lvs-agent has already created this
  * file when ExecStop runs. If not, the ExecStop script inspects systemd's job list to distinguish a stop from a
@@ -227,4 +228,14 @@ SystemCallFilter=~@privileged
 SystemCallErrorNumber=EPERM
 ${SHARED_UNIT_SETTINGS}
 `;
+}
+
+/**
+ * Renders a temporary addition to the VRRP unit, with which a reload lasts until the new process is active, or 30 s.
+ * A process of a release before 0.13.0 sends STOPPING=1 when it is replaced. If the reload is already over, systemd
+ * waits for the whole unit to stop and then kills it. During the reload, READY=1 of the new process cancels that.
+ */
+export function renderVrrpReloadDropIn(): string {
+  const wait = `for _ in $$(seq 150); do [ -e ${AGENT_PATHS.reloading} ] || break; sleep 0.2; done`;
+  return `[Service]\nExecReload=${toUnsandboxedCommand(wait)}\n`;
 }

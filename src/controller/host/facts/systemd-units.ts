@@ -5,18 +5,15 @@ import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 export interface UnitFacts {
   readonly active: boolean;
   readonly enabled: boolean;
-  /**
-   * True if the unit file has changed since the service was started. The service creates a socket at start-up, so this
-   * is detected by comparing the modification times of the unit file and the socket.
-   */
+  /** True if the unit file has changed since the service was started. */
   readonly stale: boolean;
 }
 
 export interface UnitQuery {
   readonly name: string;
   /**
-   * The socket that the unit's process creates at start-up. Its age shows whether the process was started with an older
-   * unit file. If null, that check is skipped.
+   * The socket that the unit's process creates at start-up. Before systemd 236, its age shows whether the process was
+   * started with an older unit file. If null, `stale` is always false.
    */
   readonly socket: string | null;
 }
@@ -24,7 +21,7 @@ export interface UnitQuery {
 const UNIT_FOLDER = '/etc/systemd/system';
 
 /**
- * Reads the state of systemd units, normally without starting a process. Since version 236, systemd keeps a link in
+ * Reads the state of systemd units, normally without `systemctl`. Since version 236, systemd keeps a link in
  * /run/systemd/units for each active unit, including RemainAfterExit units. `systemctl` is used only if that folder
  * does not exist, because it takes 100 ms on a slow host.
  */
@@ -46,9 +43,14 @@ export const unitsFact: Fact<readonly UnitQuery[], Readonly<Record<string, UnitF
 };
 
 function renderUnitQuery({ name, socket }: UnitQuery): string {
-  return `if [ -d /run/systemd/units ]; then [ ! -L '/run/systemd/units/invocation:${name}' ] || echo 'active ${name}'
+  const file = `${UNIT_FOLDER}/${name}`;
+  const link = `/run/systemd/units/invocation:${name}`;
+  const state = `if [ -d /run/systemd/units ]; then [ ! -L '${link}' ] || echo 'active ${name}'
 elif systemctl is-active -q ${name} 2>/dev/null; then echo 'active ${name}'; fi
-for f in ${UNIT_FOLDER}/*.wants/${name}; do [ ! -L "$f" ] || echo 'enabled ${name}'; done${
-    socket === null ? '' : `\n[ ! ${UNIT_FOLDER}/${name} -nt ${quote(socket)} ] || echo 'stale ${name}'`
-  }`;
+for f in ${UNIT_FOLDER}/*.wants/${name}; do [ ! -L "$f" ] || echo 'enabled ${name}'; done`;
+  if (socket === null) return state;
+  // A reload renews the socket, but not the link. The link has no target, so -nt cannot read its time.
+  return `${state}
+if [ -L '${link}' ]; then [ -z "$(find ${file} -newer '${link}' 2>/dev/null)" ]
+else [ ! ${file} -nt ${quote(socket)} ]; fi || echo 'stale ${name}'`;
 }

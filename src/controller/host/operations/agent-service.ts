@@ -13,7 +13,8 @@ import {
   runCommand,
   toOperationResult,
 } from './host-operation-interface.ts';
-import { buildDesiredFiles } from './managed-files.ts';
+import { hasUnitChanged, UNIT_CHANGED } from './managed-files.ts';
+import { buildVrrpRestartCommands, findVrrpRestartReason } from './vrrp-service.ts';
 
 /**
  * The name of the part of the remote script that configures and starts the agent. If a running agent receives a new
@@ -57,7 +58,7 @@ export const agentOperation: Operation = {
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
       // Start the units with separate commands, lvs-vrrp first, so that VRRP advertisements do not wait for lvs-agent
       // to load.
-      ...(vrrp === null ? [] : [runCommand('systemctl', vrrp.verb, VRRP_UNIT)]),
+      ...(vrrp === null ? [] : buildVrrpRestartCommands(vrrp.verb)),
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
       ...(!start && config !== null
         ? [buildAgentRequest('PUT', '/v1/config', renderChangesFor(desired.host, facts, context) ?? renderFile())]
@@ -134,41 +135,4 @@ function findAgentStartReason(
   return hasUnitChanged(MANAGED_PATHS.agentUnit, AGENT_UNIT, desired, facts, context)
     ? { verb: 'restart', why: UNIT_CHANGED }
     : null;
-}
-
-/**
- * Returns whether the VRRP process must be restarted or reloaded, and why. A reload is used for upgrades: the old
- * process keeps running until the new one is ready. Returns null if neither is needed. That includes the case that
- * lvs-agent and lvs-vrrp are both stopped, because starting lvs-agent also starts lvs-vrrp.
- */
-function findVrrpRestartReason(
-  desired: DesiredHost,
-  facts: HostFacts,
-  context: OperationContext,
-): { verb: 'restart' | 'reload'; why: string } | null {
-  if (!facts.units[AGENT_UNIT]?.active && !facts.units[VRRP_UNIT]?.active) return null;
-  if (!facts.units[VRRP_UNIT]?.active) return { verb: 'restart', why: 'not running' };
-  if (hasUnitChanged(MANAGED_PATHS.vrrpUnit, VRRP_UNIT, desired, facts, context))
-    return { verb: 'restart', why: UNIT_CHANGED };
-  const state = facts.agent?.state;
-  const running = state?.vrrp.release ?? state?.release ?? facts.agent?.current ?? null;
-  if (running === null || running === context.release) return null;
-  // An upgrade deletes all releases but the current one, and the process must not run from a deleted release.
-  const staysInstalled = facts.agent?.current === running || facts.agent?.current === context.release;
-  if (staysInstalled && facts.agent?.vrrpParts[running] === context.vrrpParts) return null;
-  return { verb: 'reload', why: `currently running release ${running.slice(0, 12)}` };
-}
-
-const UNIT_CHANGED = 'the unit file has changed';
-
-function hasUnitChanged(
-  path: string,
-  unit: string,
-  desired: DesiredHost,
-  facts: HostFacts,
-  context: OperationContext,
-): boolean {
-  const file = buildDesiredFiles(desired, facts, context).find((managedFile) => managedFile.path === path);
-  const differs = file !== undefined && facts.files[path]?.content !== file.content;
-  return differs || (facts.units[unit]?.stale ?? false);
 }

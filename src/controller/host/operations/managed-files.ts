@@ -108,6 +108,21 @@ export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { dige
   return buildManagedFiles(desired, originals, traits, digest, listAcceptRules(desired, facts), preexisting);
 }
 
+export const UNIT_CHANGED = 'the unit file has changed';
+
+/** Whether the file of a unit has to be written, or was written after the unit had started. */
+export function hasUnitChanged(
+  path: string,
+  unit: string,
+  desired: DesiredHost,
+  facts: HostFacts,
+  context: OperationContext,
+): boolean {
+  const file = buildDesiredFiles(desired, facts, context).find((managedFile) => managedFile.path === path);
+  const differs = file !== undefined && facts.files[path]?.content !== file.content;
+  return differs || (facts.units[unit]?.stale ?? false);
+}
+
 function buildRemoveCommands(path: string): Command[] {
   const unit = path.slice(path.lastIndexOf('/') + 1);
   const disable = path.endsWith('.service') ? [runCommand('systemctl', 'disable', '--now', '--quiet', unit)] : [];

@@ -19,12 +19,14 @@ import { realserverUnitOperation } from '../../../../src/controller/host/operati
 import { addVips, removeVips } from '../../../../src/controller/host/operations/realserver-vips.ts';
 import { restoreSysctls, setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { addTunnels, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
+import { buildVrrpRestartCommands } from '../../../../src/controller/host/operations/vrrp-service.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
 const KEEP_REPLACED_CONFIG = `sh -c '[ ! -f "$1" ] || [ -e "$2" ] || ln "$1" "$2"' sh /var/lib/lvs-agent/config.json /var/lib/lvs-agent/replaced-config.json`;
+const RELOAD_VRRP = buildVrrpRestartCommands('reload').map(renderForDisplay);
 
 const host = (cluster: string, name: string): DesiredHost =>
   buildDesiredHosts(loadExampleTopology(cluster)).find((desired) => desired.host === name)!;
@@ -422,7 +424,7 @@ const CASES: readonly Case[] = [
     operation: agentOperation,
     desired: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }) }) },
-    expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
+    expected: [...RELOAD_VRRP, 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'does not reload the VRRP process if its files are unchanged in the new release',
@@ -446,14 +448,14 @@ const CASES: readonly Case[] = [
         vrrpParts: { '99': 'b0', aa: 'b0', bb: 'b0' },
       }),
     },
-    expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
+    expected: [...RELOAD_VRRP, 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'reloads the VRRP process if the hash of the running one is unknown',
     operation: agentOperation,
     desired: director,
     facts: { ...converged, agent: runningAgent({ state: agentState({ release: 'aa' }), vrrpParts: { bb: 'b0' } }) },
-    expected: ['systemctl reload lvs-vrrp.service', 'systemctl restart lvs-agent.service'],
+    expected: [...RELOAD_VRRP, 'systemctl restart lvs-agent.service'],
   },
   {
     title: 'reloads only the VRRP process if it runs an older release than the agent',
@@ -463,7 +465,7 @@ const CASES: readonly Case[] = [
       ...converged,
       agent: runningAgent({ state: agentState({ vrrp: { ...agentState().vrrp, release: 'aa' } }) }),
     },
-    expected: ['systemctl reload lvs-vrrp.service'],
+    expected: RELOAD_VRRP,
   },
   {
     title: 'restarts an unresponsive agent, but not the VRRP process',
