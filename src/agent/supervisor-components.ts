@@ -132,6 +132,7 @@ export class Components {
       masters: () => listMasterVips(this.vrrpClient),
       degradedVips: () => this.stepDown.degradedVips,
       relayedVips: () => this.handOvers.relayedVips,
+      isBusy: () => this.ipvsController.isSyncBusy,
       getDeferrals: () => this.stepDown.deferrals,
       onChange: () => this.keyRotation.advance(),
     });
@@ -183,6 +184,7 @@ export class Components {
       getSyncLoad: () => ({
         table: this.ipvsController.view.entries,
         peersAcceptLarge: this.holdManager.peerSync.areAllPeersRecent,
+        isPeerBusy: this.holdManager.peerSync.isAnyPeerBusy,
       }),
       policy: this.#buildPolicyHooks(options),
       onHealthChange: () => {

@@ -67,17 +67,22 @@ describe.each(SITES)('a million connections in $mode', ({ mode, network, syncId,
     'sends large sync messages under load, and fails over with them without loss',
     LONG,
     async () => {
-      const readSize = () => sh(lab(), 'lb1', "ipvsadm -L --daemon | grep -o '^master.*maxlen=[0-9]*' | sed 's/.*=//'");
-      expect(await readSize()).toBe('64');
+      const readSizes = () => onDirectors("ipvsadm -L --daemon | grep -o '^master.*maxlen=[0-9]*' | sed 's/.*=//'");
+      const countRestarts = () => onDirectors("dmesg | grep -c 'stopping master sync thread' || :");
+      expect(await readSizes()).toEqual(['64', '64']);
       await runOn(lab(), 'web3', ['tee', '/run/send-acks.py'], readProgram('send-acks'));
       await sh(lab(), 'web3', `systemd-run -q -u acks python3 /run/send-acks.py ${vip} ${port}`);
       try {
-        await expect.poll(readSize, WAIT).toBe('1232');
+        await expect.poll(readSizes, WAIT).toEqual(['1232', '1232']);
+        const restarts = await countRestarts();
         await withoutLoss(lab(), url, 10, () => run(['failover']));
+        expect(await countRestarts()).toEqual(restarts);
       } finally {
         await sh(lab(), 'web3', 'systemctl stop acks || :');
       }
       await run(['failover', '--to', 'lb1']);
+      // The kernel's rate estimate takes a minute to fall to zero.
+      await expect.poll(readSizes, { ...WAIT, timeout: 180_000 }).toEqual(['64', '64']);
     },
   );
 

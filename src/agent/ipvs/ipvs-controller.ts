@@ -259,6 +259,10 @@ export class IpvsController {
     return this.#settings.sync;
   }
 
+  get isSyncBusy(): boolean {
+    return this.#settings.isSyncBusy;
+  }
+
   get alarms(): string[] {
     return this.#settings.alarms;
   }

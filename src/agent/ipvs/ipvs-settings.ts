@@ -15,14 +15,14 @@ import { ListedRules } from '../kernel/listed-rules.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
-import { chooseMessageSize, type SyncLoad } from './sync-message-size.ts';
+import { chooseMessageSize, isBusy, type SyncLoad } from './sync-message-size.ts';
 import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
 import { listSourceNatRules } from './table/source-nat-rules.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
 
-const NO_LOAD: SyncLoad = { table: [], peersAcceptLarge: undefined };
+const NO_LOAD: SyncLoad = { table: [], peersAcceptLarge: undefined, isPeerBusy: false };
 
 export class IpvsSettings {
   readonly #ipvs: Ipvs;
@@ -36,6 +36,7 @@ export class IpvsSettings {
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
+  #isSyncBusy = false;
   #hasNoMarks = false;
   /**
    * The firewall mark rules that were last applied, as JSON. If the desired rules have changed since then, the firewall
@@ -60,6 +61,10 @@ export class IpvsSettings {
    */
   get echoError(): string | null {
     return this.#echoError;
+  }
+
+  get isSyncBusy(): boolean {
+    return this.#isSyncBusy;
   }
 
   /** Why DR and TUN services could not be exempted from connection tracking, or null. They still serve clients. */
@@ -199,11 +204,9 @@ export class IpvsSettings {
     runningRoles: Set<SyncDaemon['role']>,
   ): Promise<void> {
     const present = await this.#ipvs.daemons();
-    const maxlen = chooseMessageSize(
-      config,
-      this.#getSyncLoad(),
-      present.find(({ role }) => role === 'master')?.maxlen,
-    );
+    const load = this.#getSyncLoad();
+    const maxlen = chooseMessageSize(config, load, present.find(({ role }) => role === 'master')?.maxlen);
+    this.#isSyncBusy = wanted.length > 0 && isBusy(load, maxlen);
     const desired = wanted.map((daemon) => (daemon.role === 'master' ? { ...daemon, maxlen } : daemon));
     for (const { role } of present) runningRoles.add(role);
     for (const role of ['master', 'backup'] as const) {

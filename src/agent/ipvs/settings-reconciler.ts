@@ -88,6 +88,10 @@ export class SettingsReconciler {
     return this.#settings.sync;
   }
 
+  get isSyncBusy(): boolean {
+    return this.#settings.isSyncBusy;
+  }
+
   hasMarks({ config }: StoredConfig, relayMarks: readonly FwmarkRule[]): boolean {
     return this.#settings.hasMarks(config, relayMarks);
   }

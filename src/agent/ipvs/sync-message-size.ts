@@ -16,21 +16,32 @@ export interface SyncLoad {
   readonly table: readonly ServiceEntry[];
   /** Whether all peers accept large messages, which release 0.1.0 does not. Undefined if a peer has not been heard. */
   readonly peersAcceptLarge: boolean | undefined;
+  /** Whether a peer has reported {@link isBusy}. */
+  readonly isPeerBusy: boolean;
 }
 
 /** @param runningBytes - the size that the sending daemon uses now */
 export function chooseMessageSize(
   { sync, services }: Config,
-  { table, peersAcceptLarge }: SyncLoad,
+  { table, peersAcceptLarge, isPeerBusy }: SyncLoad,
   runningBytes: number | undefined,
 ): number {
   // No relay saves a NAT connection whose entry is still held back when the VIP moves.
   const hasNat = services.some(({ mode }) => mode === 'nat');
   if (sync.maxlen !== SMALL_BYTES || sync.unmanagedPeers || hasNat || peersAcceptLarge === false) return sync.maxlen;
   const rate = estimateEntriesPerSecond(table);
-  // A new size restarts the daemon, which discards the message that it holds. Without traffic it holds none.
-  const isLarge = runningBytes === LARGE_BYTES ? rate > 0 : peersAcceptLarge && rate >= BUSY_ENTRIES_PER_SECOND;
+  // A new size restarts the daemon, which loses the entries of that moment. Without traffic there are none, so a
+  // BACKUP changes together with its MASTER, and not after a failover.
+  const isLarge =
+    runningBytes === LARGE_BYTES
+      ? isPeerBusy || rate > 0
+      : peersAcceptLarge && (isPeerBusy || rate >= BUSY_ENTRIES_PER_SECOND);
   return isLarge ? LARGE_BYTES : SMALL_BYTES;
+}
+
+/** Whether a director uses large messages for traffic of its own. Two idle ones thus do not keep each other large. */
+export function isBusy({ table }: SyncLoad, messageBytes: number): boolean {
+  return messageBytes === LARGE_BYTES && estimateEntriesPerSecond(table) > 0;
 }
 
 /** A connection is synced when it opens, when it closes, and at its first packet in each refresh period. */

@@ -74,6 +74,7 @@ export interface PeerSyncOptions {
   readonly degradedVips: () => readonly string[];
   /** Returns the first VIP of each instance whose connections this director relays to the old MASTER. */
   readonly relayedVips: () => readonly string[];
+  readonly isBusy: () => boolean;
   /**
    * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
    * @param configHash - the configuration whose realserver and service names `remote` uses
@@ -213,6 +214,11 @@ export class PeerSync {
     return messages.length === 0 || messages.includes(null) ? undefined : true;
   }
 
+  /** A silent peer counts too, because its traffic is about to arrive here. */
+  get isAnyPeerBusy(): boolean {
+    return this.#receiver.peers.some(({ lastMessage }) => lastMessage?.isBusy);
+  }
+
   get outdatedConfig(): PeerMonitor['outdatedConfig'] {
     return this.#monitor.outdatedConfig;
   }
@@ -349,6 +355,7 @@ export class PeerSync {
       sentAt: this.#options.clock.wall(),
       acceptsKeyedHashes: true,
       relayedVips: this.#options.relayedVips(),
+      ...(this.#options.isBusy() && { isBusy: true }),
       ...content,
     };
     const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;

@@ -78,6 +78,8 @@ export interface PeerSyncMessage {
   readonly blocks?: readonly string[];
   /** The first VIP of each virtual router for which the sender has a relay. Absent before release 0.7.0. */
   readonly relayedVips?: readonly string[];
+  /** Set if the sender has so much traffic that it sends large connection sync messages. */
+  readonly isBusy?: true;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -98,6 +100,8 @@ const [PART_BLOCK_DIGEST, PART_BLOCKS] = [5, 6] as const;
 const PART_RELAYED = 7;
 /** The type codes of the optional message parts that carry the packed lists. */
 const [PART_PACKED_MASTERS, PART_PACKED_DEGRADED, PART_PACKED_RELAYED] = [8, 9, 10] as const;
+/** The type code of the optional message part that stands for `isBusy`. */
+const PART_BUSY = 11;
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
@@ -120,6 +124,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.blockDigest !== undefined) writePart(writer, PART_BLOCK_DIGEST, [message.blockDigest]);
   if (message.blocks !== undefined) writePart(writer, PART_BLOCKS, message.blocks);
   if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
+  if (message.isBusy) writePart(writer, PART_BUSY, []);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -193,7 +198,14 @@ export function decodePeerMessage(bytes: Uint8Array): PeerSyncMessage {
 
 type OptionalParts = Pick<
   PeerSyncMessage,
-  'degradedVips' | 'namesOf' | 'isRecipientRemoved' | 'acceptsKeyedHashes' | 'blockDigest' | 'blocks' | 'relayedVips'
+  | 'degradedVips'
+  | 'namesOf'
+  | 'isRecipientRemoved'
+  | 'acceptsKeyedHashes'
+  | 'blockDigest'
+  | 'blocks'
+  | 'relayedVips'
+  | 'isBusy'
 >;
 
 function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
@@ -227,6 +239,7 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
     ...(blockDigest === undefined ? {} : { blockDigest }),
     ...(blocks === null ? {} : { blocks }),
     ...(relayedVips === null ? {} : { relayedVips }),
+    ...(parts.has(PART_BUSY) ? { isBusy: true } : {}),
   };
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { chooseMessageSize } from '../../../src/agent/ipvs/sync-message-size.ts';
+import { chooseMessageSize, isBusy } from '../../../src/agent/ipvs/sync-message-size.ts';
 import { loadExampleTopology } from '../../controller/host/desired/example-topologies.ts';
 
 const dr = loadExampleTopology('dr');
@@ -18,6 +18,8 @@ it.each([
   ['many idle connections', dr, load(1_000_000, 0, 10), 64, 64],
   ['less traffic after a busy time', dr, load(1, 1, 5), 1232, 1232],
   ['no traffic after a busy time', dr, load(1000, 0, 0), 1232, 64],
+  ['the BACKUP of a busy MASTER', dr, load(1000, 0, 0, { isPeerBusy: true }), 64, 1232],
+  ['a new MASTER before it has counted traffic', dr, load(1000, 0, 0, { isPeerBusy: true }), 1232, 1232],
   ['a NAT service', loadExampleTopology('nat'), load(...BUSY), 1232, 64],
   ['a peer of release 0.1.0', dr, load(...BUSY, { peersAcceptLarge: false }), 1232, 64],
   ['an unheard peer', dr, load(...BUSY, { peersAcceptLarge: undefined }), 64, 64],
@@ -26,4 +28,9 @@ it.each([
   ['another size in the topology', withSync({ maxlen: 128 }), load(...BUSY), 128, 128],
 ])('chooses the size of sync messages for %s', (_what, config, syncLoad, running, expected) => {
   expect(chooseMessageSize(config, syncLoad, running)).toBe(expected);
+});
+
+it('is busy only with large messages and traffic of its own', () => {
+  const idle = load(1000, 0, 0, { isPeerBusy: true });
+  expect([isBusy(load(1, 1, 5), 1232), isBusy(load(1, 1, 5), 64), isBusy(idle, 1232)]).toEqual([true, false, false]);
 });

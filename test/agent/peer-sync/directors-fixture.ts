@@ -58,6 +58,7 @@ export class Director {
   readonly lines: string[] = [];
   masters: string[] = [];
   relayedVips: string[] = [];
+  isBusy = false;
   degradedVips: string[] = [];
   readonly #folder: string;
   readonly #wall: () => number;
@@ -87,6 +88,7 @@ export class Director {
       overrides: this.store,
       masters: () => this.masters,
       relayedVips: () => this.relayedVips,
+      isBusy: () => this.isBusy,
       degradedVips: () => this.degradedVips,
       mergeOverrides: (remote, _from, configHash) => {
         if (this.store.merge(remote, configHash).hasChanged) this.peerSync.broadcast();

@@ -43,6 +43,19 @@ it('learns whether the new MASTER still relays connections', () => {
   expect(hasEnded(['10.77.1.100'], undefined)).toBe(false);
 });
 
+it('learns whether a peer is busy, and remembers that if the peer dies', () => {
+  const [lb1, lb2] = startPair();
+  const report = (isBusy) => {
+    lb2.isBusy = isBusy;
+    directors.clock.advance(1_100);
+    return lb1.peerSync.isAnyPeerBusy;
+  };
+  expect([report(false), report(true), report(false), report(true)]).toEqual([false, true, false, true]);
+  lb2.peerSync.stop();
+  directors.clock.advance(60_000);
+  expect([lb1.peerSync.isAnyPeerBusy, lb2.peerSync.isAnyPeerBusy]).toEqual([true, false]);
+});
+
 describe('a starting director', () => {
   it('waits up to two seconds for a peer message', () => {
     const [lb1] = pair();
