@@ -19,14 +19,21 @@ import { realserverUnitOperation } from '../../../../src/controller/host/operati
 import { addVips, removeVips } from '../../../../src/controller/host/operations/realserver-vips.ts';
 import { restoreSysctls, setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { addTunnels, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
-import { buildVrrpRestartCommands } from '../../../../src/controller/host/operations/vrrp-service.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
 const KEEP_REPLACED_CONFIG = `sh -c '[ ! -f "$1" ] || [ -e "$2" ] || ln "$1" "$2"' sh /var/lib/lvs-agent/config.json /var/lib/lvs-agent/replaced-config.json`;
-const RELOAD_VRRP = buildVrrpRestartCommands('reload').map(renderForDisplay);
+const RELOAD_VRRP = [
+  expect.stringContaining('write /run/systemd/system/lvs-vrrp.service.d/lvsctl-reload.conf'),
+  'systemctl daemon-reload',
+  expect.stringContaining('write /run/lvs-agent/vrrp.sock.reloading'),
+  'systemctl reload lvs-vrrp.service',
+  expect.stringMatching(/^(rm|remove) .*lvsctl-reload.conf/),
+  expect.stringContaining('rmdir /run/systemd/system/lvs-vrrp.service.d'),
+  'systemctl daemon-reload',
+];
 
 const host = (cluster: string, name: string): DesiredHost =>
   buildDesiredHosts(loadExampleTopology(cluster)).find((desired) => desired.host === name)!;
