@@ -4,6 +4,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { memoize } from '../../model/memoize.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { StoredConfig } from './config-schema.ts';
@@ -80,20 +82,19 @@ export class ConfigStore {
   }
 }
 
-/** Strings of this length stay in V8's young generation, whose memory is reused at once. */
-const PART_LENGTH = 65_536;
+/**
+ * A change reaches the kernel only after the file is on disk, so an unchanged service is not serialized again. The bytes
+ * start with a comma.
+ */
+const serializeService = memoize((service: ServiceConfig): Buffer => Buffer.from(`,${JSON.stringify(service)}`));
 
 /** Returns the same text as JSON.stringify, and a newline. */
-function* serializeInParts(stored: StoredConfig): Generator<string> {
+function serializeInParts(stored: StoredConfig): Buffer[] {
   const placeholder = randomUUID();
   const outline = JSON.stringify({ ...stored, config: { ...stored.config, services: placeholder } });
   const [head, tail] = outline.split(`"${placeholder}"`);
-  let part = `${head}[`;
-  for (const [index, service] of stored.config.services.entries()) {
-    part += `${index === 0 ? '' : ','}${JSON.stringify(service)}`;
-    if (part.length < PART_LENGTH) continue;
-    yield part;
-    part = '';
-  }
-  yield `${part}]${tail}\n`;
+  const services = stored.config.services.map((service, index) =>
+    index === 0 ? serializeService(service).subarray(1) : serializeService(service),
+  );
+  return [Buffer.from(`${head}[`), ...services, Buffer.from(`]${tail}\n`)];
 }

@@ -1,5 +1,15 @@
 /** Reads and writes JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writevSync,
+} from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -33,16 +43,21 @@ export function parseJson(text: string): unknown {
  * @throws the I/O error, for example when the disk is full
  */
 export function writeJson(path: string, value: unknown): void {
-  writeParts(path, [`${JSON.stringify(value)}\n`]);
+  writeParts(path, [Buffer.from(`${JSON.stringify(value)}\n`)]);
 }
 
 /** Like {@link writeJson}, for a text that is too long to be built as one string. */
-export function writeParts(path: string, parts: Iterable<string>): void {
+export function writeParts(path: string, parts: readonly Uint8Array[]): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;
   const file = openSync(temporaryPath, 'w', 0o600);
   try {
-    for (const part of parts) writeFileSync(file, part);
+    let written = writevSync(file, parts);
+    // A full disk ends writev early, without an error. Writing the rest reports that error.
+    for (const part of parts) {
+      if (written < part.length) writeFileSync(file, part.subarray(written));
+      written = Math.max(0, written - part.length);
+    }
     fsyncSync(file);
   } catch (error) {
     rmSync(temporaryPath, { force: true });

@@ -22,7 +22,7 @@ export interface StateFileOptions<T> extends StateFormat<T> {
   /** @default 'agent.state_write_failed' */
   readonly writeFailedCode?: EventCode;
   /** Returns the text of a large value in parts. */
-  serialize?(value: T): Iterable<string>;
+  serialize?(value: T): readonly Uint8Array[];
   /** Called when a value that could not be written at first has reached the disk. */
   readonly onSavedLate?: () => void;
 }
