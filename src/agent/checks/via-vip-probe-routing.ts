@@ -264,7 +264,7 @@ export class ProbePaths implements PathReservations {
   }
 
   #saveLeases(leases: StoredLeases): void {
-    if (JSON.stringify(leases) === JSON.stringify(this.#leases)) return;
+    if (isSameLeases(leases, this.#leases)) return;
     this.#leases = leases;
     this.#leasesFile.write(leases);
   }
@@ -288,6 +288,18 @@ export class ProbePaths implements PathReservations {
   #log(level: 'error' | 'notice', code: EventCode, message: string): void {
     this.#options.journal.log(level, code, message);
   }
+}
+
+/** Serializes only the parts that are new objects, because the unused leases can have hundreds of kilobytes. */
+function isSameLeases(left: StoredLeases, right: StoredLeases): boolean {
+  const isSame = (one: unknown, other: unknown): boolean =>
+    one === other || JSON.stringify(one) === JSON.stringify(other);
+  const listeners = Object.keys(left.ports);
+  return (
+    isSame(left.marks, right.marks) &&
+    isSame(listeners, Object.keys(right.ports)) &&
+    listeners.every((listener) => isSame(left.ports[listener], right.ports[listener]))
+  );
 }
 
 function describePath({ address, port, path }: ProbeSpec): string {

@@ -3,8 +3,7 @@
  * by name. With this history, they follow a rename, and a director can exchange them with a peer that still has the old
  * names. Does no I/O.
  */
-import { toCanonicalJson } from '../../model/config/canonical-json.ts';
-import { getNewName, type NameTable, type Renames } from '../../model/config/renames.ts';
+import { getNewName, hasSameNames, type NameTable, type Renames } from '../../model/config/renames.ts';
 import type { OverrideTarget } from '../ipvs/table/weight-override.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 
@@ -22,9 +21,7 @@ const MAX_HASHES = 50;
  * @returns `history` itself if it already starts with this configuration
  */
 export function addNaming(history: readonly Naming[], hash: string, table: NameTable): readonly Naming[] {
-  const serialize = ({ realservers, services }: NameTable): string => toCanonicalJson({ realservers, services });
-  const text = serialize(table);
-  const known = history.find((naming) => serialize(naming) === text);
+  const known = history.find((naming) => hasSameNames(naming, table));
   if (known === history[0] && known?.hashes.includes(hash)) return history;
   const hashes = [...new Set([hash, ...(known?.hashes ?? [])])].slice(0, MAX_HASHES);
   return [{ ...known, ...table, hashes }, ...history.filter((naming) => naming !== known)].slice(0, MAX_NAMINGS);

@@ -4,7 +4,14 @@
  */
 
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
-import { buildNameTable, findRenames, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
+import {
+  buildNameTable,
+  findRenames,
+  type NamedServices,
+  NO_RENAMES,
+  type Renames,
+  updateNameTable,
+} from '../../model/config/renames.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import {
   hasExpired,
@@ -56,6 +63,7 @@ export class OverrideStore {
    * services. They are restored if that change is rolled back.
    */
   #displaced: { readonly hashes: readonly string[]; readonly overrides: readonly Override[] } | null = null;
+  #named: NamedServices | null = null;
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
@@ -111,7 +119,8 @@ export class OverrideStore {
    */
   configure({ hash, config }: Pick<StoredConfig, 'hash' | 'config'>): Renames {
     const [previous] = this.#names.history;
-    const table = buildNameTable(config.services);
+    this.#named = updateNameTable(this.#named, config.services);
+    const { table } = this.#named;
     const history = addNaming(this.#names.history, hash, table);
     if (history === this.#names.history) return NO_RENAMES;
     const renames = findRenames(previous ?? table, table);

@@ -50,6 +50,22 @@ export function buildNameTable(services: readonly ServiceConfig[]): NameTable {
   };
 }
 
+/** A name table and the services that it was built from. */
+export interface NamedServices {
+  readonly services: readonly ServiceConfig[];
+  readonly table: NameTable;
+}
+
+/** Like {@link buildNameTable}, but keeps the table of `before` if the services that are new objects change no name. */
+export function updateNameTable(before: NamedServices | null, services: readonly ServiceConfig[]): NamedServices {
+  const [old, next] = [new Set(before?.services), new Set(services)];
+  const removed = [...old].filter((service) => !next.has(service));
+  const added = services.filter((service) => !old.has(service));
+  const isKept =
+    before !== null && added.length < services.length && hasSameNames(buildNameTable(removed), buildNameTable(added));
+  return { services, table: isKept ? before.table : buildNameTable(services) };
+}
+
 function groupEndpoints(pairs: readonly (readonly [name: string, endpoint: string])[]): EndpointsByName {
   const groups = [...Map.groupBy(pairs, ([name]) => name)];
   return Object.fromEntries(
@@ -57,7 +73,21 @@ function groupEndpoints(pairs: readonly (readonly [name: string, endpoint: strin
   );
 }
 
+export function hasSameNames(left: NameTable, right: NameTable): boolean {
+  return hasSameEndpoints(left.realservers, right.realservers) && hasSameEndpoints(left.services, right.services);
+}
+
+function hasSameEndpoints(left: EndpointsByName, right: EndpointsByName): boolean {
+  if (left === right) return true;
+  const names = Object.keys(left);
+  return (
+    names.length === Object.keys(right).length &&
+    names.every((name) => Object.hasOwn(right, name) && left[name]?.join() === right[name]?.join())
+  );
+}
+
 export function findRenames(from: NameTable, to: NameTable): Renames {
+  if (hasSameNames(from, to)) return NO_RENAMES;
   return {
     realservers: findNewNames(from.realservers, to.realservers),
     services: findNewNames(from.services, to.services),

@@ -2,9 +2,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { buildNameTable, updateNameTable } from '../../../src/model/config/renames.ts';
 import { Directors } from '../peer-sync/directors-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
@@ -17,6 +19,26 @@ function configWith(hash: string, replacements: Record<string, string>) {
 const BASE = configWith('base', {});
 const RENAMED = configWith('renamed', { web2: 'app2', http: 'shop' });
 const SWAPPED = configWith('swapped', { web1: 'web2', web2: 'web1' });
+
+it('updates a name table to the same result as building it again', () => {
+  const variants = [BASE, RENAMED, SWAPPED].map(({ config }) => config.services[0]);
+  const service = fc
+    .record({ base: fc.constantFrom(...variants), port: fc.constantFrom(80, 81), size: fc.constantFrom(1, 2) })
+    .map(({ base, port, size }) => ({
+      ...base,
+      listen: [{ ...base.listen[0], port }],
+      realservers: base.realservers.slice(0, size),
+    }));
+  const few = fc.array(service, { maxLength: 2 });
+  fc.assert(
+    fc.property(few, few, few, (kept, removed, added) => {
+      const before = updateNameTable(null, [...kept, ...removed]);
+      expect(updateNameTable(before, [...kept, ...added]).table).toEqual(buildNameTable([...kept, ...added]));
+    }),
+  );
+  const before = updateNameTable(null, variants);
+  expect(updateNameTable(before, variants.with(0, { ...variants[0], scheduler: 'lc' })).table).toBe(before.table);
+});
 
 describe('one director', () => {
   const wall = () => 1_000_000;

@@ -21,9 +21,10 @@ export type Leases = Readonly<Record<string, Lease>>;
 
 /**
  * Assigns a number to each of the given names, and returns the updated assignments. A name gets no number if all
- * `count` numbers are taken.
+ * `count` numbers are taken. If no name is or was in use, the result is `before` itself.
  */
 export function assignLeases(before: Leases, requestedNames: readonly string[], count: number, wallMs: number): Leases {
+  if (staysUnused(before, requestedNames, count)) return before;
   const names = new Set(requestedNames);
   const leases = new Map<string, Lease>();
   const holders = new Map<number, string>();
@@ -41,6 +42,11 @@ export function assignLeases(before: Leases, requestedNames: readonly string[], 
     holders.set(number, name);
   }
   return Object.fromEntries(leases);
+}
+
+function staysUnused(before: Leases, requestedNames: readonly string[], count: number): boolean {
+  const isUnused = ({ number, unwantedSince }: Lease): boolean => unwantedSince !== null && number < count;
+  return requestedNames.length === 0 && Object.values(before).every(isUnused);
 }
 
 function findFreeNumber(start: number, count: number, holders: ReadonlyMap<number, string>): number | undefined {

@@ -91,18 +91,23 @@ function diffService(service: IpvsService, entry: ServiceEntry | undefined): Ipv
   return isSameService(service, entry.service) ? [] : [{ op: 'set-service', service }];
 }
 
+/** Both lists stay the same objects while their content is unchanged, so a pair needs only one comparison. */
+const lastMatches = new WeakMap<readonly IpvsDestination[], ServiceEntry['destinations']>();
+
 /**
  * Whether the kernel already has exactly the wanted destinations. This test runs twice a second on nearly every
  * service, so it avoids building keys. The kernel lists the newest destination first, so the test tries both the wanted
  * order and the reverse order. For any other order, the caller falls back to {@link diffDestinations}.
  */
 function hasSameDestinations({ destinations: found }: ServiceEntry, wanted: readonly IpvsDestination[]): boolean {
+  if (lastMatches.get(wanted) === found) return true;
   const last = found.length - 1;
-  return (
+  const isSame =
     found.length === wanted.length &&
     (wanted.every((destination, index) => matchesDestination(destination, found[last - index]?.destination)) ||
-      wanted.every((destination, index) => matchesDestination(destination, found[index]?.destination)))
-  );
+      wanted.every((destination, index) => matchesDestination(destination, found[index]?.destination)));
+  if (isSame) lastMatches.set(wanted, found);
+  return isSame;
 }
 
 function matchesDestination(wanted: IpvsDestination, found: IpvsDestination | undefined): boolean {
