@@ -18,6 +18,8 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 const FIRST_STEP = 100;
 /** Each round changes the scheduler of one service. The last round restores it. */
 const ROUNDS = ['rr', 'lc', 'wrr'];
+/** The time until the kernel has a change varies more, and its rounds are short. */
+const KERNEL_ROUNDS = [...ROUNDS, ...ROUNDS, ...ROUNDS];
 const DEFAULTS = { services: 2300 };
 const USAGE = `npm run bench -- size [--services N] [--json]
 Applies ${FIRST_STEP} and then N services of ${RIPS.length} realservers in the lab, and changes one line.
@@ -83,13 +85,13 @@ async function measureCluster(lab: Lab, folder: string, services: number): Promi
   await timeSize(FIRST_STEP);
   const large = await timeSize(services);
   const { cpuPercent, peakMb } = await measureSupervisor(lab, 'lb1');
-  const ours = median(await timeAgentChanges(lab, services, ROUNDS));
-  const peer = await timeKeepalivedReloads(lab, join(folder, 'topology.yaml'), ROUNDS);
-  const theirs = median(peer.seconds);
-  console.error(`change in the kernel: agent ${ours} s, keepalived ${theirs} s with ${peer.peakMb.toFixed(0)} MB`);
+  const ours = await timeAgentChanges(lab, services, KERNEL_ROUNDS);
+  const peer = await timeKeepalivedReloads(lab, join(folder, 'topology.yaml'), KERNEL_ROUNDS);
+  console.error(`change in the kernel, agent: ${ours.join(', ')} s`);
+  console.error(`change in the kernel, keepalived: ${peer.seconds.join(', ')} s, with ${peer.peakMb.toFixed(0)} MB`);
   return [
     atMost('one-line change relative to dr.yaml', large / small, 4),
-    atMost('time until the kernel has the change, relative to keepalived', ours / theirs, 1),
+    atMost('time until the kernel has the change, relative to keepalived', median(ours) / median(peer.seconds), 1),
     atMost('peak memory of the supervisor in MB', peakMb, 400),
     atMost('idle CPU of the supervisor in % of a core', cpuPercent, 10),
   ];
