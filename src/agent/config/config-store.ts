@@ -52,6 +52,8 @@ export class ConfigStore {
     const problem = this.#current.readProblem;
     if (problem === null) {
       this.#saveVrrpPart(current ?? null);
+      // Otherwise the first change after a start would have to wait for this.
+      for (const service of current?.config.services ?? []) serializeService(service);
       return { stored: current ?? null, error: null };
     }
     if (lastGood !== undefined) this.#current.write(lastGood);
