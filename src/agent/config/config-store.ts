@@ -52,7 +52,7 @@ export class ConfigStore {
     const problem = this.#current.readProblem;
     if (problem === null) {
       this.#saveVrrpPart(current ?? null);
-      // Otherwise the first change after a start would have to wait for this.
+      // Fill the cache now, so that the first change does not wait for it.
       for (const service of current?.config.services ?? []) serializeService(service);
       return { stored: current ?? null, error: null };
     }
@@ -85,8 +85,8 @@ export class ConfigStore {
 }
 
 /**
- * A change reaches the kernel only after the file is on disk, so an unchanged service is not serialized again. The bytes
- * start with a comma.
+ * Returns a comma and the JSON of a service. The result is cached, because a change reaches the kernel only after the
+ * whole file is on disk.
  */
 const serializeService = memoize((service: ServiceConfig): Buffer => Buffer.from(`,${JSON.stringify(service)}`));
 
