@@ -6,9 +6,10 @@
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runCtl } from './agent/api/ctl-command.ts';
-import { listSystemConnections } from './agent/kernel/connection-table.ts';
+import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
-import { createMacResolver } from './agent/kernel/neighbours.ts';
+import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
+import { createMacResolver, createNeighbourCheck } from './agent/kernel/neighbours.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
 import { createMarkRuleWatcher } from './agent/kernel/nftables-events.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
@@ -67,6 +68,8 @@ async function serve(): Promise<void> {
       sysctls: systemSysctls,
       closed: systemClosedConnections,
       listConnections: listSystemConnections,
+      connectionTable: { listPages: listSystemTablePages, openLoader: openSystemSyncLoader },
+      hasNeighbours: createNeighbourCheck(rawio),
     },
     (line) => process.stdout.write(line),
   );

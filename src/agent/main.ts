@@ -11,13 +11,14 @@ import type { ListConnections } from './kernel/connection-table.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Firewall } from './kernel/firewall.ts';
 import type { Ipvs } from './kernel/ipvs.ts';
-import type { ResolveMacs } from './kernel/neighbours.ts';
+import type { HasNeighbours, ResolveMacs } from './kernel/neighbours.ts';
 import type { WatchMarkRules } from './kernel/nftables-events.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';
 import type { ProbeSockets } from './kernel/probe-sockets.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
 import type { ServiceManager } from './kernel/systemd-notify.ts';
 import type { TcpConnector } from './kernel/tcp-connector.ts';
+import type { ConnectionTableAccess } from './resync/copy-table.ts';
 import { EventFile } from './runtime/event-file.ts';
 import { Journal } from './runtime/journal.ts';
 import { readRunningRelease } from './runtime/running-release.ts';
@@ -41,6 +42,8 @@ export interface AgentSystem {
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
   readonly listConnections: ListConnections;
+  readonly connectionTable: ConnectionTableAccess;
+  readonly hasNeighbours: HasNeighbours;
   readonly manager: ServiceManager;
   readonly datagrams: Datagrams;
   readonly peerSockets: ProbeSockets;
@@ -72,6 +75,8 @@ export async function runAgent(
     sysctlFile: paths.sysctlFile,
     closed,
     listConnections: system.listConnections,
+    connectionTable: system.connectionTable,
+    hasNeighbours: system.hasNeighbours,
     journal,
     createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),
     runScript: createScriptRunner(findHelperPath()),

@@ -10,6 +10,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import { AutomaticStepDown } from './failover/automatic-step-down.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
+import { RestraintManager } from './failover/restraint-manager.ts';
 import { HoldManager, type HoldManagerOptions } from './failover/takeover-hold-manager.ts';
 import type { RunScript } from './failover/tracked-scripts.ts';
 import { Trackers } from './failover/trackers.ts';
@@ -21,11 +22,14 @@ import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
 import type { ListConnections } from './kernel/connection-table.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
+import type { HasNeighbours } from './kernel/neighbours.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
 import { NotificationDispatcher, type NotificationDispatcherOptions } from './notify/dispatcher.ts';
 import { OverrideManager } from './overrides/override-manager.ts';
 import { OverrideStore } from './overrides/override-store.ts';
-import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
+import type { ConnectionTableAccess } from './resync/copy-table.ts';
+import { ResyncManager } from './resync/resync-manager.ts';
+import type { FromVrrp, ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
 export interface ComponentsOptions
   extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
@@ -37,6 +41,8 @@ export interface ComponentsOptions
   readonly sysctlFile: string;
   readonly closed: ClosedConnections;
   readonly listConnections: ListConnections;
+  readonly connectionTable: ConnectionTableAccess;
+  readonly hasNeighbours: HasNeighbours;
   readonly runScript: RunScript;
   /** Path of config.json; last-good.json is in the same folder. */
   readonly configPath: string;
@@ -68,6 +74,8 @@ export class Components {
   readonly overrides: OverrideManager;
   readonly blocks: BlockManager;
   readonly holdManager: HoldManager;
+  readonly resync: ResyncManager;
+  readonly restraints: RestraintManager;
   readonly stepDown: AutomaticStepDown;
   readonly keyRotation: KeyRotator;
   readonly ipvsController: IpvsController;
@@ -123,19 +131,9 @@ export class Components {
       reports: () => this.vrrpClient.instances,
       onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
     });
-    this.holdManager = new HoldManager({
-      ...options,
-      send,
-      overrides: overrideStore,
-      blocks: this.blocks,
-      mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
-      masters: () => listMasterVips(this.vrrpClient),
-      degradedVips: () => this.stepDown.degradedVips,
-      relayedVips: () => this.handOvers.relayedVips,
-      isBusy: () => this.ipvsController.isSyncBusy,
-      getDeferrals: () => this.stepDown.deferrals,
-      onChange: () => this.keyRotation.advance(),
-    });
+    this.holdManager = this.#createHoldManager(options, overrideStore);
+    this.resync = this.#createResync(options);
+    this.restraints = this.#createRestraints(options);
     this.keyRotation = new KeyRotator({
       paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
       clock,
@@ -149,6 +147,58 @@ export class Components {
     this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
     this.vrrp = new VrrpRequests(this.vrrpClient, journal);
     this.handOvers = this.#createHandOvers(options, config);
+  }
+
+  #createHoldManager(options: ComponentsOptions, overrideStore: OverrideStore): HoldManager {
+    return new HoldManager({
+      ...options,
+      send: (message) => this.vrrpClient.send(message),
+      overrides: overrideStore,
+      blocks: this.blocks,
+      mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
+      masters: () => listMasterVips(this.vrrpClient),
+      degradedVips: () => this.stepDown.degradedVips,
+      relayedVips: () => this.handOvers.relayedVips,
+      isBusy: () => this.ipvsController.isSyncBusy,
+      getDeferrals: () => this.stepDown.deferrals,
+      offersResync: () => this.resync.isOffered,
+      onChange: () => {
+        this.keyRotation.advance();
+        this.resync.update();
+        this.restraints.update();
+      },
+    });
+  }
+
+  #createResync({ clock, journal, connectionTable }: ComponentsOptions): ResyncManager {
+    return new ResyncManager({
+      clock,
+      journal,
+      connectionTable,
+      peers: () => this.holdManager.peerSync.contacts,
+      keys: () => this.holdManager.peerSync.keys,
+      reports: () => this.vrrpClient.instances,
+      relayedVips: () => this.handOvers.relayedVips,
+      table: () => this.ipvsController.view.entries,
+      canLoad: () =>
+        this.ipvsController.sync?.hears === true &&
+        (this.vrrpClient.report !== undefined || this.activeConfig.stored?.config.instances.length === 0),
+      onChange: () => this.restraints.update(),
+    });
+  }
+
+  #createRestraints({ clock, hasNeighbours }: ComponentsOptions): RestraintManager {
+    return new RestraintManager({
+      observe: () => ({
+        nowMs: clock.now(),
+        reports: this.vrrpClient.instances,
+        peers: this.holdManager.peerSync.contacts,
+        table: this.ipvsController.view.entries,
+        hasNeighbours,
+      }),
+      isResyncing: () => this.resync.isUnderWay,
+      send: (message) => this.vrrpClient.send(message),
+    });
   }
 
   #createLocalDelivery(options: ComponentsOptions): LocalDelivery {
@@ -243,17 +293,20 @@ export class Components {
     { clock, journal, vrrpSocket }: ComponentsOptions,
     getInitialMessages: SupervisorHooks['getInitialMessages'],
   ): VrrpClient {
-    let hasTransition = false;
+    const transitions: Extract<FromVrrp, { type: 'transition' }>[] = [];
     return new VrrpClient({
       path: vrrpSocket,
       clock,
       getInitialMessages,
       onTransition: (transition) => {
-        hasTransition = true;
+        transitions.push(transition);
         this.notifications.onTransition(transition);
         this.handOvers.onTransition(transition.instance, transition.to);
       },
-      onFirstReport: (instances) => this.notifications.onConnected(instances),
+      onFirstReport: (instances) => {
+        this.notifications.onConnected(instances);
+        this.holdManager.peerSync.broadcast();
+      },
       onRelay: ({ instance, to }) => this.handOvers.prepareRelay(instance, to),
       onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
       onLowerPriority: (event) => this.notifications.onLowerPriority(event),
@@ -262,8 +315,9 @@ export class Components {
         this.localDelivery.updateRoles(instances);
         this.handOvers.onReport(instances);
         this.notifications.onReport(instances);
-        if (hasTransition) this.holdManager.peerSync.broadcast();
-        hasTransition = false;
+        if (transitions.length === 0) return;
+        this.holdManager.peerSync.broadcast();
+        this.resync.onTransitions(transitions.splice(0));
       },
       onAlive: (alive) => {
         if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');

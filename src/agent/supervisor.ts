@@ -17,6 +17,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import type { HandOverManager } from './failover/hand-over-manager.ts';
 import type { HoldManager } from './failover/takeover-hold-manager.ts';
 import type { OverrideManager } from './overrides/override-manager.ts';
+import type { ResyncManager } from './resync/resync-manager.ts';
 import type { RunningRelease } from './runtime/running-release.ts';
 import { Components, type ComponentsOptions } from './supervisor-components.ts';
 import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
@@ -64,6 +65,7 @@ export class Supervisor {
     holdManager.configure(stored);
     holdManager.peerSync.start();
     await ipvsController.start(stored);
+    this.#configureResync(stored);
     notifications.checkHealthChanges();
     vrrpClient.start();
   }
@@ -73,6 +75,7 @@ export class Supervisor {
     const isPermanent = existsSync(this.#options.handoverMark);
     if (isPermanent) await this.#waitForVrrpShutdown();
     holdManager.peerSync.stop();
+    this.#configureResync(null);
     vrrpClient.stop();
     trackers.stop();
     await Promise.all([notifications.stop(isPermanent), ipvsController.stop(isPermanent), this.blocks.stop()]);
@@ -128,6 +131,7 @@ export class Supervisor {
     this.#configureComponents(next);
     holdManager.prepareJoins(next);
     const [errors] = await Promise.all([ipvsController.configure(next), this.blocks.configure(next)]);
+    this.#configureResync(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
     const rejection = await vrrpClient.configure();
@@ -137,12 +141,18 @@ export class Supervisor {
     return [];
   }
 
+  /** Call this after IPVS has the configuration, because the kernel binds an entry to its service when it is loaded. */
+  #configureResync(stored: StoredConfig | null): void {
+    this.#components.resync.configure(stored);
+  }
+
   #configureComponents(stored: StoredConfig | null): void {
     const { handOvers, keyRotation, trackers, notifications } = this.#components;
     handOvers.rename(findRenamedInstances(this.#configured?.config, stored?.config));
     this.#configured = stored;
     this.#options.journal.director = stored?.self ?? '';
     keyRotation.configure(stored);
+    this.#components.restraints.configure(stored);
     trackers.configure(stored);
     notifications.configure(stored);
     this.#components.servedListeners.configure(stored?.config ?? null);
@@ -167,6 +177,10 @@ export class Supervisor {
 
   get holdManager(): HoldManager {
     return this.#components.holdManager;
+  }
+
+  get resync(): ResyncManager {
+    return this.#components.resync;
   }
 
   get handOvers(): HandOverManager {
@@ -234,6 +248,7 @@ export class Supervisor {
       ...(stored === null ? [] : [{ type: 'config', config: {} } as const]),
       trackers.getInitialMessage(),
       holdManager.getInitialMessage(),
+      this.#components.restraints.getInitialMessage(),
       ...(this.#isReady ? [{ type: 'ready' } as const] : []),
     ];
   }

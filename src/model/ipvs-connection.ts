@@ -22,31 +22,48 @@ export interface ConnectionEntry {
 /** The states of a TCP entry after a FIN or a reset. */
 export const CLOSED_TCP_STATES: readonly string[] = ['FIN_WAIT', 'TIME_WAIT', 'CLOSE', 'CLOSE_WAIT', 'LAST_ACK'];
 
-const ENDPOINT = '([0-9A-F]{8}|[0-9a-f:]{39}) ([0-9A-F]{4})';
+const ENDPOINT = '([0-9A-F]{8}|(?:[0-9a-f]{4}:){7}[0-9a-f]{4}) ([0-9A-F]{4})';
 const ENTRY = new RegExp(String.raw`^(\w+) +${ENDPOINT} ${ENDPOINT} ${ENDPOINT} (\S+) +(?:(LOCAL|SYNC) +)?(\d+)`);
 
+/** An entry whose addresses are still in the kernel's notation, which is much faster for a whole table. */
+export interface ConnectionLine extends Omit<ConnectionEntry, 'client' | 'virtual' | 'destination'> {
+  readonly client: string;
+  readonly virtual: string;
+  readonly destination: string;
+}
+
 /** Returns undefined for the header line. */
-export function parseConnectionEntry(line: string): ConnectionEntry | undefined {
+export function parseConnectionLine(line: string): ConnectionLine | undefined {
   const match = ENTRY.exec(line);
   if (match === null) return undefined;
   const [, protocol = '', client = '', clientPort = '', virtual = '', virtualPort = '', ...rest] = match;
   const [destination = '', destinationPort = '', state = '', origin, expires] = rest;
-  return {
+  const entry = {
     protocol: protocol.toLowerCase(),
-    client: parseKernelAddress(client),
+    client,
     clientPort: Number.parseInt(clientPort, 16),
-    virtual: parseKernelAddress(virtual),
+    virtual,
     virtualPort: Number.parseInt(virtualPort, 16),
-    destination: parseKernelAddress(destination),
+    destination,
     destinationPort: Number.parseInt(destinationPort, 16),
     state,
-    ...(origin === 'SYNC' ? { isSynced: true } : {}),
     expiresInSeconds: Number(expires),
   };
+  return origin === 'SYNC' ? { ...entry, isSynced: true } : entry;
 }
 
+/** Returns undefined for the header line. */
+export function parseConnectionEntry(line: string): ConnectionEntry | undefined {
+  const entry = parseConnectionLine(line);
+  if (entry === undefined) return undefined;
+  const [client, virtual] = [parseKernelAddress(entry.client), parseKernelAddress(entry.virtual)];
+  return { ...entry, client, virtual, destination: parseKernelAddress(entry.destination) };
+}
+
+export type ConnectionId = Pick<ConnectionLine, 'protocol' | 'client' | 'clientPort' | 'virtual' | 'virtualPort'>;
+
 /** Returns the values by which the kernel looks up the entry. */
-export function getConnectionKey({ protocol, client, clientPort, virtual, virtualPort }: ConnectionEntry): string {
+export function getConnectionKey({ protocol, client, clientPort, virtual, virtualPort }: ConnectionId): string {
   return `${protocol} ${client} ${clientPort} ${virtual} ${virtualPort}`;
 }
 

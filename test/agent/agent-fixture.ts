@@ -14,6 +14,7 @@ import type { FromVrrp, ToVrrp } from '../../src/agent/vrrp/protocol/supervisor-
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';
+import { FakeConnectionTable } from './kernel/fakes/fake-connection-table.ts';
 import { FakeFirewall } from './kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from './kernel/fakes/fake-ipvs.ts';
 import { FakeProbeSockets } from './kernel/fakes/fake-probe-sockets.ts';
@@ -38,6 +39,7 @@ export class AgentFixture {
   readonly closed = new FakeClosedConnections();
   /** The IPVS connection table. null stands for one that is too large to read. */
   connections = null;
+  readonly connectionTable = new FakeConnectionTable();
   readonly manager = new FakeServiceManager();
   /** Can be replaced before the agent starts. */
   streams = new FakeTcpConnector();
@@ -66,6 +68,8 @@ export class AgentFixture {
       sysctls,
       closed,
       listConnections: async () => this.connections,
+      connectionTable: this.connectionTable,
+      hasNeighbours: () => true,
       manager,
       datagrams: systemDatagrams,
       peerSockets: new FakeProbeSockets(),

@@ -11,6 +11,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   ipvs: async (args) => (await import('./ipvs/ipvs.ts')).benchIpvs(args),
   vrrp: async (args) => (await import('./vrrp/vrrp.ts')).benchVrrp(args),
   size: async (args) => (await import('./size/size.ts')).benchSize(args),
+  resync: async (args) => (await import('./resync/resync.ts')).benchResync(args),
   top: async (args) => (await import('./top/top.ts')).benchTop(args),
   memory: async (args) => (await import('./memory/memory.ts')).benchMemory(args),
   checks: async (args) => (await import('./checks/checks.ts')).benchChecks(args),

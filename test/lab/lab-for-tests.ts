@@ -8,6 +8,8 @@ import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
 
+export { eventually } from './eventually.ts';
+
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
 
@@ -42,20 +44,4 @@ export function labForTests({ fresh = false, machines = MACHINES, ...chosen }: L
     await Promise.all(machines.map((machine) => powerOn(current(), machine)));
   });
   return current;
-}
-
-/** Polls `read` until `isDone` accepts the value. @throws Error with the last value after `timeoutMs`. */
-export async function eventually<Value>(
-  read: () => Promise<Value>,
-  isDone: (value: Value) => boolean,
-  timeoutMs = 10_000,
-): Promise<Value> {
-  const deadline = performance.now() + timeoutMs;
-  for (;;) {
-    const value = await read();
-    if (isDone(value)) return value;
-    if (performance.now() > deadline)
-      throw new Error(`timed out after ${timeoutMs} ms; last value: ${JSON.stringify(value)}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }

@@ -12,6 +12,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['many-instances'],
   ['many-services'],
   ['many-connections'],
+  ['resync'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],

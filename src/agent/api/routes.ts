@@ -71,6 +71,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/release': { POST: release },
   '/v1/probe': { POST: probePaths },
   '/v1/record': { POST: record },
+  '/v1/resync': { POST: resync },
   '/v1/lame-duck/end': { POST: endLameDuck },
   '/v1/relay/end': { POST: endRelay },
 };
@@ -228,6 +229,11 @@ function stepDown({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse
   const { instance } = validate(z.object({ instance: z.string() }), body, 'yield');
   supervisor.vrrp.stepDown(instance);
   return { json: { instance } };
+}
+
+function resync({ supervisor }: ApiContext): ApiResponse {
+  supervisor.resync.request();
+  return { json: { resync: supervisor.resync.states ?? [] } };
 }
 
 function endLameDuck({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {

@@ -70,10 +70,12 @@ export class StateCollector {
       ],
       metadata: this.#collectMetadata(),
     });
+    const resync = this.#components.resync.states;
     return {
       ...state,
       ...reportExternalVips(config),
       ...(config && { drainSettings: getDrainSettings(config) }),
+      ...(resync && { resync }),
       blocks: this.#components.blocks.state,
       capabilities: [...CAPABILITIES],
     };
@@ -90,6 +92,7 @@ export class StateCollector {
       ...getSetAsideAlarms([stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...holdManager.peerSync.alarms(),
+      ...this.#components.resync.alarms,
       ...keyRotation.alarms(),
       ...stepDown.deferrals.map(
         ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,

@@ -6,7 +6,7 @@ import type { BlocksState } from '../../model/status/block-state.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
-import type { SyncEndpoint } from '../kernel/expire-closed-connections.ts';
+import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { BlockEnforcer, type BlockEnforcerOptions } from './block-enforcer.ts';

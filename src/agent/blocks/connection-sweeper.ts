@@ -4,7 +4,8 @@
  * that waits for them.
  */
 import type { Clock } from '../kernel/clock.ts';
-import type { ClosedConnections, SyncEndpoint } from '../kernel/expire-closed-connections.ts';
+import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
+import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { BlockRules } from '../wire/block.ts';
 

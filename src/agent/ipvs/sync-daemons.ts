@@ -2,7 +2,7 @@
 import { getFamily } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 import { getSyncInterface, isSyncActive } from '../../model/config/connection-sync.ts';
-import type { SyncEndpoint } from '../kernel/expire-closed-connections.ts';
+import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import type { SyncDaemon } from '../wire/ipvs.ts';
 
 /**
@@ -35,8 +35,8 @@ export function findSyncEndpoint(config: Config, self: string): SyncEndpoint | u
   const device = getSyncInterface(config, self);
   const dips = config.directors.find(({ name }) => name === self)?.dips ?? [];
   const dip = dips.find((own) => own.interface === device && getFamily(own.address) === getFamily(group));
-  if (!isSyncActive(config) || device === undefined || dip === undefined) return undefined;
-  return { device, address: dip.address, id, group, port };
+  if (!isSyncActive(config) || device === undefined) return undefined;
+  return { device, ...(dip && { address: dip.address }), id, group, port };
 }
 
 /** Whether a running daemon does the job of the desired one. A receiver may have a larger buffer and any TTL. */

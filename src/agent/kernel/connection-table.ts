@@ -1,5 +1,6 @@
 /** Reads the kernel's IPVS connection table, with a time limit because it can have millions of lines. */
 import { createReadStream } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import type { Address } from '../../model/address.ts';
 import { type ConnectionEntry, parseConnectionEntry } from '../../model/ipvs-connection.ts';
@@ -20,6 +21,29 @@ export const listSystemConnections: ListConnections = async (vips) => {
   };
   const { found, isWhole } = await readConnectionTable(`${CONNECTION_TABLE}_sync`, parse, { maxMs: MAX_LIST_MS });
   return isWhole ? found : null;
+};
+
+/**
+ * Lists the whole table, a page of lines at a time. Before Linux 6.14, the kernel finds each page by counting entries
+ * from the start. The time then grows with the square of the size, and lines are skipped when earlier entries expire.
+ * @throws Error if the table cannot be read
+ */
+export type ListTablePages = (options: { readonly withOrigin: boolean }) => AsyncGenerator<readonly string[], void>;
+
+export const listSystemTablePages: ListTablePages = async function* ({ withOrigin }) {
+  const file = await open(withOrigin ? `${CONNECTION_TABLE}_sync` : CONNECTION_TABLE);
+  const buffer = Buffer.alloc(CHUNK_BYTES);
+  try {
+    for (let rest = ''; ; ) {
+      const { bytesRead } = await file.read(buffer, 0, buffer.length, null);
+      if (bytesRead === 0) return;
+      const lines = (rest + buffer.toString('latin1', 0, bytesRead)).split('\n');
+      rest = lines.pop() ?? '';
+      yield lines;
+    }
+  } finally {
+    await file.close();
+  }
 };
 
 export interface TableLimits {

@@ -4,23 +4,14 @@
  * wrongly matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends
  * sync messages with a short timeout to the local sync daemon. It expires the connections of blocked clients likewise.
  */
-import { createSocket } from 'node:dgram';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Address, getFamily } from '../../model/address.ts';
+import type { Address } from '../../model/address.ts';
 import { CLOSED_TCP_STATES, parseKernelAddress, toKernelAddress } from '../../model/ipvs-connection.ts';
 import type { BlockRules } from '../wire/block.ts';
 import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 import { createClientFilter, isDropped } from './blocked-connections.ts';
 import { CONNECTION_TABLE, readConnectionTable } from './connection-table.ts';
-
-export interface SyncEndpoint {
-  /** The interface that the local sync daemons use. */
-  readonly device: string;
-  readonly address: Address;
-  readonly id: number;
-  readonly group: Address;
-  readonly port: number;
-}
+import { type SyncEndpoint, sendToLocalDaemon } from './local-sync-daemon.ts';
 
 export interface ClosedConnections {
   /**
@@ -109,42 +100,4 @@ function toConnection(fields: readonly string[]): SyncedConnection | undefined {
     virtualPort: Number.parseInt(virtualPort, 16),
     destinationPort: Number.parseInt(port, 16),
   };
-}
-
-/**
- * The number of sync messages to send at once. The bursts are small because the sync daemon is an ordinary kernel
- * thread, and messages that overflow its socket buffer (208 KiB) are lost.
- */
-const BURST_SIZE = 16;
-const BURST_PAUSE_MS = 4;
-
-/**
- * Sends sync messages to this host's IPVS sync daemon. The multicast TTL is 0, so the messages never leave this host.
- */
-async function sendToLocalDaemon(
-  messages: readonly Uint8Array[],
-  { device, address, group, port }: SyncEndpoint,
-): Promise<void> {
-  const isIpv4 = getFamily(group) === 4;
-  const socket = createSocket(isIpv4 ? 'udp4' : 'udp6');
-  const socketError = new Promise<never>((_resolve, reject) => socket.on('error', reject));
-  const send = (message: Uint8Array) =>
-    new Promise<void>((resolve, reject) => {
-      socket.send(message, port, group, (error) => (error === null ? resolve() : reject(error)));
-    });
-  const sendAll = async (): Promise<void> => {
-    await new Promise<void>((resolve) => socket.bind(isIpv4 ? { address, port: 0 } : { port: 0 }, resolve));
-    socket.setMulticastInterface(isIpv4 ? address : `::%${device}`);
-    socket.setMulticastTTL(0);
-    socket.setMulticastLoopback(true);
-    for (let sent = 0; sent < messages.length; sent += BURST_SIZE) {
-      if (sent > 0) await pause(BURST_PAUSE_MS);
-      await Promise.all(messages.slice(sent, sent + BURST_SIZE).map(send));
-    }
-  };
-  try {
-    await Promise.race([socketError, sendAll()]);
-  } finally {
-    socket.close();
-  }
 }

@@ -1,5 +1,6 @@
 /** Finds the MAC addresses of hosts on the local networks, through the kernel's ARP and NDP tables. */
 import { createSocket } from 'node:dgram';
+import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Address, getFamily } from '../../model/address.ts';
 import { decodeNeighbour, encodeNeighbourDump, type Neighbour, RTM_GETNEIGH } from '../wire/rtnetlink-neighbour.ts';
@@ -32,12 +33,32 @@ export function createMacResolver(rawio: Rawio): ResolveMacs {
   };
 }
 
+/** Whether the kernel knows the MAC address of any host on an interface. False if that cannot be read. */
+export type HasNeighbours = (device: string) => boolean;
+
+export function createNeighbourCheck(rawio: Rawio): HasNeighbours {
+  let socket: NetlinkSocket | undefined;
+  return (device) => {
+    try {
+      socket ??= new NetlinkSocket(rawio, NETLINK_ROUTE);
+      const index = Number(readFileSync(`/sys/class/net/${device}/ifindex`, 'latin1'));
+      return listNeighbours(socket).some(({ interfaceIndex }) => interfaceIndex === index);
+    } catch {
+      return false;
+    }
+  };
+}
+
 function readNeighbours(socket: NetlinkSocket, addresses: readonly Address[]): ReadonlyMap<Address, Neighbour> {
-  const request = { type: RTM_GETNEIGH, flags: 0, payload: encodeNeighbourDump() };
-  const found = decodeDump(socket.dump(request, { operation: 'list neighbours', target: '' }))
-    .flatMap(({ payload }) => decodeNeighbour(payload) ?? [])
-    .filter(({ address }) => addresses.includes(address));
+  const found = listNeighbours(socket).filter(({ address }) => addresses.includes(address));
   return new Map(found.map((neighbour) => [neighbour.address, neighbour]));
+}
+
+function listNeighbours(socket: NetlinkSocket): Neighbour[] {
+  const request = { type: RTM_GETNEIGH, flags: 0, payload: encodeNeighbourDump() };
+  return decodeDump(socket.dump(request, { operation: 'list neighbours', target: '' })).flatMap(
+    ({ payload }) => decodeNeighbour(payload) ?? [],
+  );
 }
 
 /** Never rejects: an address without a route simply stays unresolved. */

@@ -84,6 +84,13 @@ export function findMasterPeer(
   );
 }
 
+/** After this long without a message, two are missing in a row, and connection sync messages may be lost too. */
+export const CONTACT_TIMEOUT_MS = 3_000;
+
+export function isInContact({ lastMessage }: Peer, nowMs: number): boolean {
+  return lastMessage !== null && nowMs - lastMessage.atMs < CONTACT_TIMEOUT_MS;
+}
+
 /** A peer whose release cannot block clients never has different blocks, because it would ignore them. */
 export function hasDifferentBlocks({ lastMessage }: Peer, blockDigest: string): boolean {
   return lastMessage?.blockDigest !== undefined && lastMessage.blockDigest !== blockDigest;

@@ -75,6 +75,7 @@ export interface PeerSyncOptions {
   /** Returns the first VIP of each instance whose connections this director relays to the old MASTER. */
   readonly relayedVips: () => readonly string[];
   readonly isBusy: () => boolean;
+  readonly offersResync: () => boolean;
   /**
    * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
    * @param configHash - the configuration whose realserver and service names `remote` uses
@@ -219,6 +220,16 @@ export class PeerSync {
     return this.#receiver.peers.some(({ lastMessage }) => lastMessage?.isBusy);
   }
 
+  /** The peers with their last messages. */
+  get contacts(): readonly Peer[] {
+    return this.#receiver.peers;
+  }
+
+  /** The cluster's shared keys, newest first. */
+  get keys(): readonly Uint8Array[] {
+    return this.#transport.keys;
+  }
+
   get outdatedConfig(): PeerMonitor['outdatedConfig'] {
     return this.#monitor.outdatedConfig;
   }
@@ -356,6 +367,7 @@ export class PeerSync {
       acceptsKeyedHashes: true,
       relayedVips: this.#options.relayedVips(),
       ...(this.#options.isBusy() && { isBusy: true }),
+      ...(this.#options.offersResync() && { offersResync: true }),
       ...content,
     };
     const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;

@@ -80,6 +80,8 @@ export interface PeerSyncMessage {
   readonly relayedVips?: readonly string[];
   /** Set if the sender has so much traffic that it sends large connection sync messages. */
   readonly isBusy?: true;
+  /** Set if the peers can copy the sender's connection table. */
+  readonly offersResync?: true;
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -102,6 +104,8 @@ const PART_RELAYED = 7;
 const [PART_PACKED_MASTERS, PART_PACKED_DEGRADED, PART_PACKED_RELAYED] = [8, 9, 10] as const;
 /** The type code of the optional message part that stands for `isBusy`. */
 const PART_BUSY = 11;
+/** The type code of the optional message part that stands for `offersResync`. */
+const PART_RESYNC = 12;
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
@@ -125,6 +129,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.blocks !== undefined) writePart(writer, PART_BLOCKS, message.blocks);
   if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
   if (message.isBusy) writePart(writer, PART_BUSY, []);
+  if (message.offersResync) writePart(writer, PART_RESYNC, []);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -206,6 +211,7 @@ type OptionalParts = Pick<
   | 'blocks'
   | 'relayedVips'
   | 'isBusy'
+  | 'offersResync'
 >;
 
 function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
@@ -240,6 +246,7 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
     ...(blocks === null ? {} : { blocks }),
     ...(relayedVips === null ? {} : { relayedVips }),
     ...(parts.has(PART_BUSY) ? { isBusy: true } : {}),
+    ...(parts.has(PART_RESYNC) ? { offersResync: true } : {}),
   };
 }
 

@@ -11,6 +11,7 @@ const MAC_BYTES = 6;
 export interface Neighbour {
   readonly address: Address;
   readonly mac: string;
+  readonly interfaceIndex: number;
   /**
    * True if the entry is in the state NUD_STALE: the MAC address has not been confirmed recently. The kernel verifies
    * the MAC address after it next sends a packet to this neighbour.
@@ -31,5 +32,10 @@ export function decodeNeighbour(payload: Uint8Array): Neighbour | undefined {
   const { data, attrs } = decodeBuffer(payload, parseNeighborMessage);
   const { dst, lladdr } = attrs;
   if (lladdr?.length !== MAC_BYTES || data.state?.noarp || (dst?.length !== 4 && dst?.length !== 16)) return undefined;
-  return { address: addressFromBytes(dst), mac: formatMac(lladdr), isStale: data.state?.stale === true };
+  return {
+    address: addressFromBytes(dst),
+    mac: formatMac(lladdr),
+    interfaceIndex: data.ifindex ?? 0,
+    isStale: data.state?.stale === true,
+  };
 }

@@ -20,8 +20,8 @@ export const SYNC_BY_PACKETS = [2, 50] as const;
 export const KERNEL_DEFAULT_TIMEOUTS = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 } as const;
 
 /**
- * The longest default refresh period. A director that has just started learns a connection only at its next refresh,
- * and a planned failover of a NAT service waits for that.
+ * The longest default refresh period. Without a resync, a director that has just started learns a connection only at its
+ * next refresh, and a planned failover of a NAT service waits for that.
  */
 export const MAX_REFRESH_PERIOD_MS = 10_000;
 /**

@@ -6,8 +6,8 @@ import type { Address } from '../address.ts';
 import type { Config } from './config.ts';
 
 /**
- * The UDP port for messages between the agents. Each agent listens on the first of its director's own addresses
- * (`dip`). The number 8112 was chosen to resemble the IP protocol number of VRRP, 112.
+ * The UDP port for messages between the agents, and the TCP port for a resync. Each agent listens on the first of its
+ * director's own addresses (`dip`). The number 8112 was chosen to resemble the IP protocol number of VRRP, 112.
  */
 export const PEER_SYNC_PORT = 8112;
 

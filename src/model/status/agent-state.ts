@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { blocksState } from './block-state.ts';
 import { checkState, policyState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
+import { openEnum } from './open-enum.ts';
 import { instanceState, type trackerState } from './vrrp-instance-state.ts';
 
 const overrideState = z.object({
@@ -56,6 +57,25 @@ const exchangeState = z.object({
       agrees: z.boolean(),
     }),
   ),
+});
+
+const resyncState = z.object({
+  /** The peer whose connection table this director copies. */
+  director: z.string(),
+  /** `incomplete`: it reached its time limit. `failed`: it is tried again. `unavailable`: the peer offers none now. */
+  state: openEnum(['pending', 'running', 'complete', 'incomplete', 'failed', 'unavailable']),
+  problem: z.string().nullable(),
+  /** When the last attempt began, or null if there was none. */
+  startedAt: z.number().nullable(),
+  durationMs: z.number(),
+  /** How often the whole table has been read. */
+  passes: z.number().int(),
+  /** The lines that the last pass has read, and about how many the table has. Both include closed connections. */
+  listed: z.number().int(),
+  size: z.number().int(),
+  copied: z.number().int(),
+  /** The entries that were left out because they belong to no service in this director's configuration. */
+  unknown: z.number().int(),
 });
 
 /** The fields are described in config/drain-settings.ts. */
@@ -150,6 +170,8 @@ export const agentState = z.object({
       hears: z.boolean(),
     })
     .optional(),
+  /** The last resync from each peer. Absent without connection sync, and before release 0.14.0. */
+  resync: z.array(resyncState).optional(),
   checks: z.array(checkState),
   /** Quorum, fail-open and slow start state of each service. Older agents do not report it. */
   policies: z.array(policyState).optional(),
@@ -189,6 +211,7 @@ export type InstanceState = z.infer<typeof instanceState>;
 export type TrackerState = z.infer<typeof trackerState>;
 export type ServiceState = z.infer<typeof serviceState>;
 export type DestinationState = z.infer<typeof destinationState>;
+export type ResyncState = z.infer<typeof resyncState>;
 export type HoldState = z.infer<typeof holdState>;
 export type OverrideState = z.infer<typeof overrideState>;
 export type PolicyState = z.infer<typeof policyState>;

@@ -87,6 +87,8 @@ export const instanceState = z.object({
    * VIPs. null if it is not waiting.
    */
   waitingFor: z.string().nullable(),
+  /** What a MASTER advertises in place of `priority`, as long as it may be cut off from another MASTER. */
+  loweredPriority: z.number().int().optional(),
   /**
    * The number of state changes since the VRRP process started. Older agents report neither this field nor `trackers`.
    */

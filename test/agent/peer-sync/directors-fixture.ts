@@ -89,6 +89,7 @@ export class Director {
       masters: () => this.masters,
       relayedVips: () => this.relayedVips,
       isBusy: () => this.isBusy,
+      offersResync: () => false,
       degradedVips: () => this.degradedVips,
       mergeOverrides: (remote, _from, configHash) => {
         if (this.store.merge(remote, configHash).hasChanged) this.peerSync.broadcast();

@@ -3,13 +3,14 @@
  * have no IPVS, and a director that cannot program its table never preempts.
  */
 import { parseArgs } from 'node:util';
-import { createMacResolver } from '../../../src/agent/kernel/neighbours.ts';
+import { createMacResolver, createNeighbourCheck } from '../../../src/agent/kernel/neighbours.ts';
 import { systemDatagrams } from '../../../src/agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { runAgent } from '../../../src/agent/main.ts';
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
+import { FakeConnectionTable } from '../../agent/kernel/fakes/fake-connection-table.ts';
 import { FakeFirewall } from '../../agent/kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
 import { FakeServiceManager } from '../../agent/kernel/fakes/fake-service-manager.ts';
@@ -34,6 +35,8 @@ await runAgent(
     sysctls: new FakeSysctls(),
     closed: new FakeClosedConnections(),
     listConnections: async () => null,
+    connectionTable: new FakeConnectionTable(),
+    hasNeighbours: createNeighbourCheck(rawio),
     resolveMacs: createMacResolver(rawio),
     datagrams: systemDatagrams,
     peerSockets: openProbeSockets(rawio),

@@ -1,6 +1,7 @@
 /** Builds the per-instance status that the VRRP process reports to the supervisor. Does no I/O. */
 import { listTrackerStatuses } from '../protocol/evaluate-trackers.ts';
 import type { Instance } from '../protocol/instance-state.ts';
+import { getAdvertisedPriority } from '../protocol/restraints.ts';
 import type { RouterMaps } from '../protocol/router-table.ts';
 import type { InstanceReport, TrackerReport, UnknownRouterReport } from '../protocol/supervisor-messages.ts';
 import type { HmacAuthenticator } from './hmac-authenticator.ts';
@@ -76,6 +77,7 @@ function buildInstanceReport(instance: Instance, offsetMs: number): Omit<Instanc
     cause,
     priority,
     basePriority: setup.basePriority,
+    ...(state === 'MASTER' && instance.lowersPriority && { loweredPriority: getAdvertisedPriority(instance) }),
     vips: setup.addresses.map(({ address }) => address),
     master,
     advertIntervalMs: setup.advertIntervalMs,

@@ -144,7 +144,10 @@ export function parseMessage(line: string): ToVrrp | undefined {
   } catch {
     return undefined;
   }
-  if (!isRecord(value)) return undefined;
+  return isRecord(value) ? toMessage(value) : undefined;
+}
+
+function toMessage(value: Record<string, unknown>): ToVrrp | undefined {
   switch (value['type']) {
     case 'ready':
     case 'protections':
@@ -152,6 +155,8 @@ export function parseMessage(line: string): ToVrrp | undefined {
       return { type: value['type'] };
     case 'holds':
       return z.validate(holdsSchema, value['holds']) ? (value as unknown as ToVrrp) : undefined;
+    case 'restraints':
+      return isRestraints(value['restraints']) ? (value as unknown as ToVrrp) : undefined;
     case 'yield':
       return z.validate(yieldSchema, value) ? (value as unknown as ToVrrp) : undefined;
     case 'relay-ready':
@@ -174,6 +179,10 @@ const TRACKER_STATES: readonly unknown[] = ['up', 'down', 'unknown'] satisfies T
 
 function isTrackerStateMap(value: unknown): boolean {
   return isRecord(value) && Object.values(value).every((state) => TRACKER_STATES.includes(state));
+}
+
+function isRestraints(value: unknown): boolean {
+  return isRecord(value) && Object.values(value).every(isRecord);
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {

@@ -5,6 +5,7 @@
 
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Instance } from './instance-state.ts';
+import { findRestraintChange } from './restraints.ts';
 import type { RouterDraft } from './router-draft.ts';
 import { listHoldFaults } from './takeover-hold.ts';
 import type { Eligibility } from './tracked-state.ts';
@@ -20,6 +21,8 @@ export function applyTracking(draft: RouterDraft): void {
     const { priority, waitingFor, faults: own } = eligibility;
     if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
     if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
+    const restraintChange = findRestraintChange(instance, draft.around.restraints);
+    if (restraintChange !== undefined) draft.dispatch(name, restraintChange);
     if (syncGroup !== null && draft.scope?.skipsGroups) continue;
     const faults = own.length > 0 ? own : (groupFaults?.get(syncGroup) ?? own);
     if (instance.faults.join() !== faults.join())

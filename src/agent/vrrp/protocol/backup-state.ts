@@ -70,8 +70,9 @@ function recordAdvertisement(
  * if preemption is off (RFC 9568 section 6.1, Preempt_Mode), unless it handed over the role on request.
  */
 function mayPreempt(instance: Instance, nowMs: number): boolean {
-  const { setup, priority, yielded } = instance;
-  return (setup.preempt || priority === 255) && !yielded && nowMs >= getPreemptFromMs(instance, nowMs);
+  const { setup, priority, yielded, restraint } = instance;
+  const preempts = priority === 255 || (setup.preempt && !restraint?.isNonPreempting);
+  return preempts && !yielded && nowMs >= getPreemptFromMs(instance, nowMs);
 }
 
 /**

@@ -47,6 +47,15 @@ export interface Relay {
   readonly dueMs: number | null;
 }
 
+/** See restraints.ts. */
+export interface Restraint {
+  readonly isUnproven?: true;
+  readonly isNonPreempting?: true;
+}
+
+/** The restrained instances, by name. */
+export type Restraints = Readonly<Record<string, Restraint>>;
+
 export interface Instance {
   readonly setup: InstanceSetup;
   readonly state: InstanceStateName;
@@ -107,6 +116,9 @@ export interface Instance {
    * takeover. null if this was not requested. Used only in the BACKUP state.
    */
   readonly relay: Relay | null;
+  readonly restraint?: Restraint;
+  /** Set while a MASTER advertises less than `priority` (restraints.ts). */
+  readonly lowersPriority?: true;
   /** The number of `send` effects. The status counts only the packets that the kernel accepted (raw-sockets.ts). */
   readonly advertsSent: number;
   readonly advertsReceived: number;
@@ -165,6 +177,7 @@ export type InstanceEvent =
    */
   | { readonly type: 'faults'; readonly faults: readonly string[]; readonly canServe?: boolean }
   | { readonly type: 'gate'; readonly waitingFor: string | null }
+  | { readonly type: 'restrain'; readonly restraint: Restraint }
   /** The whole sync group becomes MASTER. */
   | { readonly type: 'promote' }
   /** Cancels this member's hand-over, because its sync group is becoming MASTER again. */

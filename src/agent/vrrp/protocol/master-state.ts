@@ -5,6 +5,7 @@
 import { type Address, compareAddresses } from '../../../model/address.ts';
 import { cancelHandOver, checkHandOverTimeout, handOver, stepDownFor } from './hand-over.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
+import { getAdvertisedPriority } from './restraints.ts';
 import { announce, chain, getVipLifetimeSeconds, noEffects, send } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
@@ -17,12 +18,12 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   // Another MASTER is resigning: advertise immediately.
   if (priority === 0) return chain(advertiseNow(updated, nowMs), (next) => keepRole(next, event, nowMs));
   // The higher priority wins. On a tie, the higher address wins.
-  const higher =
-    priority > updated.priority || (priority === updated.priority && isHigherAddress(event.source, setup.source));
+  const own = getAdvertisedPriority(updated);
+  const higher = priority > own || (priority === own && isHigherAddress(event.source, setup.source));
   // Extension: during a hand-over, any router that advertises is the successor.
   if (higher || updated.handingOver !== null) {
     const masterAdvertMs = setup.version === 3 ? advertIntervalMs : setup.advertIntervalMs;
-    const cause = `${event.source} advertises priority ${priority}, local priority is ${updated.priority}`;
+    const cause = describePriorities(updated, event);
     return stepDownFor({ ...updated, masterAdvertMs, master: event.source }, event.source, cause, nowMs);
   }
   // The sender has a lower priority, so RFC 9568 requires an immediate advertisement. RFC 5798 sends none.
@@ -30,12 +31,17 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   return chain(answered, (next) => keepRole(next, event, nowMs));
 }
 
+function describePriorities(instance: Instance, { advertisement, source }: EventOf<'advertisement'>): string {
+  const why = instance.lowersPriority ? ' (lowered, because this director may have been cut off)' : '';
+  return `${source} advertises priority ${advertisement.priority}, local priority is ${getAdvertisedPriority(instance)}${why}`;
+}
+
 /** Extension: takes back what the other MASTER may have claimed, in the ARP caches and through a notify command. */
-function keepRole(instance: Instance, { advertisement, source }: EventOf<'advertisement'>, nowMs: number): Step {
+function keepRole(instance: Instance, event: EventOf<'advertisement'>, nowMs: number): Step {
   const step = reclaim(instance, nowMs);
   const { name, reportsLowerPriority } = instance.setup;
   if (!reportsLowerPriority) return step;
-  const cause = `${source} advertises priority ${advertisement.priority}, local priority is ${instance.priority}`;
+  const cause = describePriorities(instance, event);
   return { ...step, effects: [...step.effects, { type: 'lower-priority', instance: name, cause }] };
 }
 
@@ -99,10 +105,10 @@ export function onMasterTimer(instance: Instance, _event: EventOf<'time'>, nowMs
  * advertisements are skipped.
  */
 function advertiseIfDue(instance: Instance, nowMs: number): Step {
-  const { advertAtMs, setup, handingOver, priority } = instance;
+  const { advertAtMs, setup, handingOver } = instance;
   if (advertAtMs === null || nowMs < advertAtMs) return noEffects(instance);
   const next = { ...instance, advertAtMs: nextOnGrid(advertAtMs, setup.advertIntervalMs, nowMs) };
-  return send(next, nowMs, handingOver === null ? priority : 0); // Priority 0 is repeated, so a lost packet costs only one interval.
+  return send(next, nowMs, handingOver === null ? getAdvertisedPriority(instance) : 0); // Priority 0 is repeated, so a lost packet costs only one interval.
 }
 
 function renewAddressesIfDue(instance: Instance, nowMs: number): Step {

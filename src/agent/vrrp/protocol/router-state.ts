@@ -6,7 +6,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Claim } from './address-conflicts.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { Effect, FoundAddressState, Instance } from './instance-state.ts';
+import type { Effect, FoundAddressState, Instance, Restraints } from './instance-state.ts';
 import type { Hold } from './takeover-hold.ts';
 import type { InterfaceState, TrackedState, TrackerState } from './tracked-state.ts';
 
@@ -80,6 +80,7 @@ type RouterInput =
   | { readonly type: 'ready' }
   /** Replaces all holds. A hold keeps an instance from becoming MASTER. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
+  | { readonly type: 'restraints'; readonly restraints: Restraints }
   | { readonly type: 'time' }
   | {
       readonly type: 'advertisement';

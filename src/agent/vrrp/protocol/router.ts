@@ -81,6 +81,9 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
     case 'holds':
       draft.holds = event.holds;
       break;
+    case 'restraints':
+      draft.around = { ...draft.around, restraints: event.restraints };
+      break;
     case 'time':
       draft.dispatchToAll({ type: 'time' });
       break;

@@ -4,6 +4,7 @@
  * - the FAULT state and sync groups
  * - the start gate: conditions that must be met before an instance may become MASTER
  * - the planned hand-over of the MASTER role
+ * - restraints on a director that has been away
  * - adoption: a restarted process keeps the VIPs of the previous process and stays MASTER
  * - stepping down after a stall, that is, after the process could not run for too long
  *
@@ -44,6 +45,7 @@ import {
 } from './master-state.ts';
 import { hasNoPeers } from './peers.ts';
 import { reconfigureInstance } from './reconfigure-instance.ts';
+import { onRestrain } from './restraints.ts';
 import {
   adoptMaster,
   becomeBackup,
@@ -86,6 +88,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     priority: setPriority,
     faults: (instance, { faults }) => noEffects({ ...instance, faults }),
     gate: setGate,
+    restrain: onRestrain,
     setup: reconfigureInstance,
   },
   BACKUP: {
@@ -98,6 +101,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     priority: onBackupPriorityChange,
     faults: onFaults,
     gate: onBackupGateChange,
+    restrain: onRestrain,
     promote: promoteBackup,
     demote: noEffects,
     'relay-ready': onRelayReady,
@@ -114,6 +118,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     priority: setPriority,
     faults: onFaults,
     gate: setGate,
+    restrain: onRestrain,
     demote: demoteMaster,
     'hand-over': onHandOverRequest,
     silence: onGroupTakenOver,
@@ -131,6 +136,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     priority: setPriority,
     faults: onFaultsWhileInFault,
     gate: setGate,
+    restrain: onRestrain,
     demote: noEffects,
     'addresses-removed': noEffects,
     setup: reconfigureInstance,

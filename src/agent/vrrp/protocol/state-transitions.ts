@@ -6,6 +6,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Advertisement, Authentication } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Effect, Instance, InstanceStateName, Step } from './instance-state.ts';
+import { choosePriorityForTakeover, getAdvertisedPriority } from './restraints.ts';
 import { addressLifetimeSeconds, addressRefreshMs, masterDownMs } from './timer-intervals.ts';
 
 const MASTER_TIMERS_OFF = {
@@ -26,7 +27,7 @@ const MASTER_TIMERS_OFF = {
  */
 const POST_HAND_OVER_ANNOUNCE_MS = 250;
 
-export function buildAdvertisement(instance: Instance, priority = instance.priority): Advertisement {
+export function buildAdvertisement(instance: Instance, priority = getAdvertisedPriority(instance)): Advertisement {
   const { setup } = instance;
   const { version, vrid, advertised: addresses, advertIntervalMs } = setup;
   const authentication = version === 2 ? getAuthentication(setup) : null;
@@ -42,7 +43,7 @@ export function getAuthentication({ password, usesAh }: InstanceSetup): Authenti
 /**
  * Sends an advertisement. An advertisement with priority 0 tells the peers that the instance gives up the MASTER role.
  */
-export function send(instance: Instance, nowMs: number, priority = instance.priority): Step {
+export function send(instance: Instance, nowMs: number, priority = getAdvertisedPriority(instance)): Step {
   const { name, interface: interfaceName, advertIntervalMs: toldIntervalMs } = instance.setup;
   return {
     instance: { ...instance, lastAdvertMs: nowMs, toldIntervalMs, advertsSent: instance.advertsSent + 1 },
@@ -57,7 +58,7 @@ export function send(instance: Instance, nowMs: number, priority = instance.prio
  * Adver_Timer.
  */
 export function becomeMaster(instance: Instance, nowMs: number, cause: string): Step {
-  const taken = chain(send(instance, nowMs), (next) => takeAddresses(next, nowMs));
+  const taken = chain(send(choosePriorityForTakeover(instance, nowMs), nowMs), (next) => takeAddresses(next, nowMs));
   return {
     instance: enterState(taken.instance, 'MASTER', nowMs, cause),
     effects: [...taken.effects, createTransitionEffect(instance, 'MASTER', cause)],

@@ -4,6 +4,7 @@
  * different release. On connection, the VRRP process sends a full `report` and the supervisor sends `tracking`.
  */
 import type { InstanceState } from '../../../model/status/agent-state.ts';
+import type { Restraints } from './instance-state.ts';
 import type { Hold } from './takeover-hold.ts';
 import type { TrackerState } from './tracked-state.ts';
 
@@ -36,6 +37,8 @@ export type ToVrrp =
   | { readonly type: 'ready' }
   /** The complete list of holds, which replaces the previous list. A hold prevents an instance from becoming MASTER. */
   | { readonly type: 'holds'; readonly holds: readonly Hold[] }
+  /** Replaces all restraints. Releases before 0.14.0 ignore it. */
+  | { readonly type: 'restraints'; readonly restraints: Restraints }
   /**
    * Tells this instance and the other members of its sync group to hand over the MASTER role. They stay MASTER if no
    * peer takes over. `cause` appears in the logs and events of the hand-over. Older supervisors omit it.

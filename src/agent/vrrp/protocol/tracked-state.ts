@@ -5,6 +5,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { TrackerState as TrackerReport } from '../../../model/status/agent-state.ts';
+import type { Restraints } from './instance-state.ts';
 
 /** The state and recent history of one interface. */
 export interface InterfaceFacts {
@@ -43,6 +44,7 @@ export interface TrackedState {
   readonly startedAtMs: number;
   /** Why the VRRP socket cannot be opened, keyed by the name of each instance that has no socket. */
   readonly socketProblems?: Readonly<Record<string, string>>;
+  readonly restraints?: Restraints;
 }
 
 export interface Eligibility {

@@ -1,6 +1,6 @@
 /**
  * Performs one planned failover from the controller:
- * 1. Prevents the other BACKUPs from becoming MASTER.
+ * 1. Waits until the next MASTER has copied the connection table, and prevents the other BACKUPs from becoming MASTER.
  * 2. Tells the MASTER to step down, and polls the old and the new MASTER. The old MASTER keeps serving its existing
  * connections for a while (its "lame-duck" period).
  * 3. Ends that period once IPVS has synced all connections to the new MASTER.
@@ -19,6 +19,7 @@ import {
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { awaitResync, withResyncRequest } from './await-resync.ts';
 import { formatInstanceNames, listParts } from './batch-moves.ts';
 import type { FailoverMove } from './failover-move.ts';
 import { createUnsyncedCounter, type UnsyncedCount } from './unsynced-connections.ts';
@@ -38,8 +39,8 @@ const HOLD_OWNER = 'lvsctl failover';
 const MAX_HAND_OVER_MS = 3_600_000;
 const POLL_MS = 200;
 /**
- * How long to wait for IPVS connection sync to catch up. A director that has just started learns a busy connection
- * within one refresh period, and the kernel buffers sync entries for 2 s.
+ * How long to wait for IPVS connection sync to catch up. Without a resync, a director that has just started learns a
+ * busy connection within one refresh period, and the kernel buffers sync entries for 2 s.
  */
 const SYNC_TIMEOUT_MS = MAX_REFRESH_PERIOD_MS + 5_000;
 const SYNC_POLL_MS = 500;
@@ -93,7 +94,16 @@ export type HandOverResult =
  * @throws HostError, ConnectionFailure
  */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
-  const { move, mayLose } = options;
+  const { move, directors, mayLose, waitMs, doing, stopping, time } = options;
+  // If the resync takes longer, the counts below still protect the connections.
+  const progress = await awaitResync({
+    time,
+    stopping,
+    timeoutMs: waitMs,
+    readState: () => getAgent(directors, move.to).state(),
+    doing: (what) => doing(move.to, what),
+  });
+  if (progress !== null && stopping()) return toFailedResult(`interrupted, so ${move.from} stays MASTER`);
   const lost = move.translated.length === 0 ? ALL_SYNCED : await waitForConnectionSync(options);
   const toCounts = (left?: UnsyncedCount): Counts => ({
     lost: lost.count,
@@ -104,7 +114,7 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
   try {
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
-    const left = options.waitMs > 0 ? await waitForRelayedConnections(options) : undefined;
+    const left = waitMs > 0 ? await waitForRelayedConnections(options) : undefined;
     const done = { outcome: 'done', seconds: transfer.seconds } as const;
     if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
     return { ...done, left: left?.count ?? null, ...toCounts(left) };
@@ -125,7 +135,7 @@ function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount>
     time,
     intervalMs: SYNC_POLL_MS,
     timeoutMs: SYNC_TIMEOUT_MS,
-    read: createUnsyncedCounter({ old, successor, listeners: move.translated, time }),
+    read: withResyncRequest(successor, createUnsyncedCounter({ old, successor, listeners: move.translated, time })),
     isDone: ({ count }) => count === 0,
     onWait: ({ count, isEstimate }) =>
       doing(move.to, `waiting for ${formatConnectionCount(count, isEstimate)} to sync from ${move.from}`),
@@ -205,7 +215,8 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
-  const count = createUnsyncedCounter({ old, successor, listeners: move.relayed, oldAddresses, time });
+  const query = { old, successor, listeners: move.relayed, oldAddresses, time };
+  const count = withResyncRequest(successor, createUnsyncedCounter(query));
   const left = await pollUntil({
     time,
     intervalMs: CONNECTIONS_POLL_MS,

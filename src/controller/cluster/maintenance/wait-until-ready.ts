@@ -1,5 +1,7 @@
 /** Waits until a host can serve clients again after its maintenance. */
 import type { Config } from '../../../model/config/config.ts';
+import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
+import { awaitResync } from '../failover/await-resync.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import type { DirectorConnections } from './director-connections.ts';
@@ -53,6 +55,9 @@ export async function waitUntilReady(run: ReadinessOptions, host: MaintainedHost
     return why === null ? null : { why, hints: [] };
   });
   if (unhealthy !== null) return { ...unhealthy, why: `not healthy after maintenance: ${unhealthy.why}` };
+  const progress = host.isDirector ? await waitForResync(run, host.name) : null;
+  if (progress !== null)
+    return { why: `does not know all connections yet: ${progress}`, hints: ['lvsctl status shows the progress'] };
   const broken = await inStep('testing paths', DEFAULT_PATH_TIMEOUT_MS, async () =>
     summarizeFailures([
       ...(host.isDirector ? await verifier.verifyDirector(host.name) : []),
@@ -60,4 +65,15 @@ export async function waitUntilReady(run: ReadinessOptions, host: MaintainedHost
     ]),
   );
   return broken && { ...broken, why: `cannot serve clients after maintenance: ${broken.why}` };
+}
+
+/** Until the resync ends, a failure of the MASTER would lose idle connections. */
+function waitForResync(run: ReadinessOptions, director: string): Promise<string | null> {
+  const { connections, time, signal } = run;
+  // The agent ends a resync at its limit, which it counts from an earlier moment.
+  const timeoutMs = run.timeoutMs ?? RESYNC_LIMIT_MS;
+  const readState = async () => (await connections.views()).find((view) => view.director === director)?.state ?? null;
+  return runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
+    awaitResync({ time, signal, timeoutMs, readState, doing: (what) => doing(director, what) }),
+  );
 }

@@ -12,6 +12,7 @@ import {
   listServicesOf,
 } from '../../../model/status/ineffective-overrides.ts';
 import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
+import { formatResync } from '../../../model/status/resync.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
 import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
@@ -73,7 +74,8 @@ export function formatStatus(
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
     const rates = ratesByDirector.get(director);
     const ipvs = rates === undefined ? formatIpvsTable(state.ipvs.services) : formatRates(rates);
-    return [[`${style.bold(director)} (${details})`, ipvs, ...groupServiceLines(formatPolicyNotes(state))].join('\n')];
+    const notes = [...groupServiceLines(formatPolicyNotes(state)), ...(state.resync ?? []).map(formatResync)];
+    return [[`${style.bold(director)} (${details})`, ipvs, ...notes].join('\n')];
   });
   const foreign = views.flatMap((view) =>
     view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],

@@ -174,6 +174,8 @@ export interface InboundTraffic {
    * may be exempt from connection tracking, because NAT needs it for the other errors to the same address.
    */
   readonly icmpError?: { readonly quotedPorts?: readonly [first: number, last: number] };
+  /** Set for the traffic of a resync. A firewall that blocks it does not stop an apply. */
+  readonly isResync?: true;
   /** Set if the packets answer a request, so that none of them is a SYN. */
   readonly isReply?: true;
   /** The address or network of the peer that sends the traffic. Absent for traffic that anyone may send. */

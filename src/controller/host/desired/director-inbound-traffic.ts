@@ -2,7 +2,7 @@
 
 import { getFamily } from '../../../model/address.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { getSyncInterface } from '../../../model/config/connection-sync.ts';
+import { getSyncInterface, isSyncActive } from '../../../model/config/connection-sync.ts';
 import { listTranslatedAddresses } from '../../../model/config/connection-tracking.ts';
 import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
@@ -45,6 +45,7 @@ export function listDirectorInboundTraffic(
     ...listConnectionSyncTraffic(config, director),
     ...listInPathReplyTraffic(config),
     ...listPeerSyncTraffic(config, director),
+    ...listResyncTraffic(config, director),
     ...listIcmpErrorTraffic(requests, listTranslatedAddresses(config)),
   ];
 }
@@ -65,7 +66,11 @@ function listVrrpTraffic({ instance, speaker }: InstanceMembership, { name }: Di
   }));
 }
 
-function listConnectionSyncTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
+function listConnectionSyncTraffic(
+  config: Config,
+  { name }: DirectorConfig,
+  senders = config.directors.filter((peer) => peer.name !== name),
+): InboundTraffic[] {
   const { enabled, group, port } = config.sync;
   const device = getSyncInterface(config, name);
   if (!enabled || config.services.length === 0 || device === undefined) return [];
@@ -79,15 +84,13 @@ function listConnectionSyncTraffic(config: Config, { name }: DirectorConfig): In
     purpose: 'connection sync',
   } as const;
   if (config.sync.unmanagedPeers) return [traffic];
-  return config.directors
-    .filter((peer) => peer.name !== name)
-    .flatMap((peer): InboundTraffic[] => {
-      if (group.startsWith('ff02:')) return [{ ...traffic, source: LINK_LOCAL_NETWORK }];
-      const peerDevice = getSyncInterface(config, peer.name);
-      const dips = peer.dips.filter((dip) => dip.interface === peerDevice && getFamily(dip.address) === family);
-      // The topology need not name the addresses of a separate sync interface.
-      return dips.length === 0 ? [traffic] : dips.map(({ address }) => ({ ...traffic, source: address }));
-    });
+  return senders.flatMap((peer): InboundTraffic[] => {
+    if (group.startsWith('ff02:')) return [{ ...traffic, source: LINK_LOCAL_NETWORK }];
+    const peerDevice = getSyncInterface(config, peer.name);
+    const dips = peer.dips.filter((dip) => dip.interface === peerDevice && getFamily(dip.address) === family);
+    // The topology need not name the addresses of a separate sync interface.
+    return dips.length === 0 ? [traffic] : dips.map(({ address }) => ({ ...traffic, source: address }));
+  });
 }
 
 function listPeerSyncTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
@@ -103,6 +106,16 @@ function listPeerSyncTraffic(config: Config, { name }: DirectorConfig): InboundT
       ...(own === undefined ? {} : { destination: own, usualAddress: own }),
       purpose: 'peer state sync',
     }));
+}
+
+/** A director fetches a peer's connection table over TCP, and sends the entries to its own sync daemon. */
+function listResyncTraffic(config: Config, director: DirectorConfig): InboundTraffic[] {
+  if (!isSyncActive(config) || config.directors.length < 2 || config.services.length === 0) return [];
+  const allowed = listConnectionSyncTraffic(config, director).map(({ source }) => source);
+  return [
+    ...listPeerSyncTraffic(config, director).map((traffic) => ({ ...traffic, protocol: 'tcp' as const })),
+    ...listConnectionSyncTraffic(config, director, [director]).filter(({ source }) => !allowed.includes(source)),
+  ].map((traffic) => ({ ...traffic, purpose: 'connection resync', isResync: true }));
 }
 
 function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {

@@ -160,7 +160,7 @@ export const instance = record('a VRRP instance', {
     flag,
     'false',
     'Whether a director with a higher priority takes over from a running MASTER. A sync group preempts if this key is true for any instance in the group.',
-    'Preemption is off by default, because a director that has just restarted knows only some of the open connections. If it took over, the connections that it does not know would be dropped.',
+    'Preemption is off by default, because every change of MASTER puts connections at risk. A director that returns preempts only after its resync has ended or failed.',
     'true',
   ),
   preempt_delay: defaulted(

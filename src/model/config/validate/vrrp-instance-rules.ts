@@ -152,7 +152,7 @@ function warnAboutPreemption({ config, report }: RuleContext): void {
     }
     if (preempt && config.sync.enabled && speakers.length > 1 && config.services.length > 0) {
       const message =
-        'preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync';
+        'preemption can drop connections: a director that returns becomes MASTER even if its resync has failed, and the connections that it does not know are lost';
       report(['vrrp', name, 'preempt'], message, { severity: 'warning' });
     }
   }

@@ -1,6 +1,7 @@
 /** A fake {@link ClosedConnections} that records the expiry requests. */
 
-import type { ClosedConnections, SyncEndpoint } from '../../../../src/agent/kernel/expire-closed-connections.ts';
+import type { ClosedConnections } from '../../../../src/agent/kernel/expire-closed-connections.ts';
+import type { SyncEndpoint } from '../../../../src/agent/kernel/local-sync-daemon.ts';
 import type { BlockRules } from '../../../../src/agent/wire/block.ts';
 import type { Address } from '../../../../src/model/address.ts';
 

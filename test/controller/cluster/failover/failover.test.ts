@@ -24,6 +24,8 @@ class FakeAgent implements DirectorAgent {
   counters: number[][] = [[]];
   rate = 0;
   inSync = true;
+  /** The state of the resync. undefined stands for an older agent. */
+  resync = undefined;
   onPost: (path: string) => void = () => {};
 
   constructor(name: string, log: string[], instance: Partial<InstanceState>) {
@@ -43,7 +45,8 @@ class FakeAgent implements DirectorAgent {
     }));
     const services = ['10.77.1.100', '10.77.1.102'].map((address) => ({ address, port: 80, mark: null, destinations }));
     const ipvs = { ...agentState().ipvs, inSync: this.inSync, services };
-    return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances }, ipvs });
+    const resync = this.resync && [{ director: 'lb1', state: this.resync, copied: 0, size: 0 }];
+    return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances }, ipvs, resync });
   }
 
   async post(path: string, body: object): Promise<void> {
@@ -112,6 +115,37 @@ function cluster() {
   };
   return { log, lb1, lb2, lb3, run, soon };
 }
+
+describe('the resync of the successor', () => {
+  it('ends before the MASTER steps down', async () => {
+    const { log, lb2, run, soon } = cluster();
+    lb2.resync = 'running';
+    soon(() => {
+      lb2.resync = 'complete';
+      log.push('complete');
+    });
+    await run(NAT);
+    expect(log.slice(0, 2)).toEqual(['complete', 'lb1 /v1/yield']);
+  });
+
+  it('can be interrupted, and the MASTER then stays', async () => {
+    const { log, lb2, run } = cluster();
+    lb2.resync = 'running';
+    expect(await run(NAT, { stopping: () => true })).toMatchObject({ outcome: 'failed' });
+    expect(log).toEqual([]);
+  });
+
+  it.each(['failed', 'running'])(
+    'is requested once for missing connections, and hides no loss if it is %s',
+    async (state) => {
+      const { log, lb1, lb2, run } = cluster();
+      lb2.resync = state;
+      lb1.connections = [{ a: '0A4D0115' }];
+      expect(await run(NAT)).toMatchObject({ outcome: 'refused', lost: 1 });
+      expect(log).toEqual(['lb2 /v1/resync']);
+    },
+  );
+});
 
 describe('DR hand-over', () => {
   it('holds other BACKUPs, steps down, and ends the lame-duck period once all connections are synced', async () => {
@@ -260,7 +294,7 @@ describe('NAT hand-over', () => {
   it.each([
     ['a surplus at another destination', [[50_000, 50_000]], [[49_000, 51_000]], 0, 1000],
     ['falling traffic', [[90_000], [80_000], [70_000], [60_000]], [[85_000], [75_000]], 0, 0],
-    ['short connections that come and go', [[50_000, 1, 1]], [[0], [50_000, 0, 1], [50_000, 1, 0]], 0, 0],
+    ['short connections that come and go', [[50_000, 1, 1]], [[0], [0], [50_000, 0, 1], [50_000, 1, 0]], 0, 0],
     ['the noise of 2,500 new connections per second', [[50_000]], [[49_600]], 2500, 0],
     ['more than that noise', [[50_000]], [[49_400]], 2500, 600],
   ])('estimates the loss with %s', async (_what, old, successor, rate, lost) => {

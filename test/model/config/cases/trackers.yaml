@@ -65,7 +65,7 @@ scripts:
 vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { scripts: [t, f, p], services: [{ name: http, weight: -30 }] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }] } }
-#! 9:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync
+#! 9:66: warning: vrrp.one.preempt: preemption can drop connections: a director that returns becomes MASTER even if its resync has failed, and the connections that it does not know are lost
 #! 9:91: vrrp.one.track.scripts[0]: script t is always down: /bin/true always succeeds, and `reverse` turns that into a failure; lb1 is permanently in FAULT
 #! 9:94: vrrp.one.track.scripts[1]: script f is always down: /usr/bin/false always fails; lb1 is always at priority 110 − 20 = 90
 #! 9:97: vrrp.one.track.scripts[2]: script p is always down: /usr/bin/false always fails; lb1 is always at priority 110 and never reaches 110 + 20
@@ -130,5 +130,5 @@ vrrp:
   x: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true, track: { services: [{ name: http, weight: -20 }] } }
 services:
   http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }], only_when_master: true }
-#! 5:64: warning: vrrp.x.preempt: preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync
+#! 5:64: warning: vrrp.x.preempt: preemption can drop connections: a director that returns becomes MASTER even if its resync has failed, and the connections that it does not know are lost
 #! 5:90: warning: vrrp.x.track.services[0]: service http is checked only on the MASTER (only_when_master), so on a BACKUP the tracker keeps its last known state

@@ -130,7 +130,7 @@ vrrp:
   one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], preempt: true }
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb2], preempt_delay: 5s }
 services: { http: { listen: 10.0.0.9:80, mode: dr, scheduler: sh, persistence: 5m } }
-#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that has just restarted becomes MASTER before it has received all connections through connection sync
+#! 5:66: warning: vrrp.one.preempt: preemption can drop connections: a director that returns becomes MASTER even if its resync has failed, and the connections that it does not know are lost
 #! 6:72: warning: vrrp.two.preempt_delay: `preempt_delay` has no effect without `preempt: true`
 #! 7:80: warning: services.http.persistence: scheduler sh already keeps a client on one realserver, and all directors compute the same hash; `persistence` only adds a table of clients, which can differ between directors
 --- # IPv6 instances: missing source addresses and IPv4-only settings

@@ -19,7 +19,7 @@ import { describeTraffic } from './rule-text.ts';
 export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): string[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
     const blocked = listBlocked(filter, desired.inbound, facts);
-    if (blocked.every(({ traffic }) => traffic.icmpError)) return [];
+    if (blocked.every(isTolerable)) return [];
     const problem = `the firewall (${formatFilterName(filter)}) blocks required traffic: ${describeAll(blocked)}. Set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`;
     return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
   });
@@ -28,19 +28,29 @@ export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): st
 
 /** The words by which `doctor` recognizes a warning that makes clients fail. */
 export const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';
+const IDLE_CONNECTIONS_LOST = 'so a director that returns does not learn the idle connections';
 
-/** Dropped ICMP errors are only a warning, because they must not stop an urgent change to a cluster that is in use. */
-function listIcmpWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): string[] {
+/** Such traffic is only a warning, because it must not stop an upgrade or an urgent change to a cluster that is in use. */
+function isTolerable({ traffic }: Assessment): boolean {
+  return traffic.icmpError !== undefined || traffic.isResync === true;
+}
+
+function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): string[] {
   return facts.firewall.filters.flatMap((filter) => {
     const blocked = listBlocked(filter, inbound, facts).filter(
       ({ traffic }) => !(opens && canOpen(filter, traffic, facts)),
     );
-    if (blocked.length === 0 || !blocked.every(({ traffic }) => traffic.icmpError)) return [];
+    if (!blocked.every(isTolerable)) return [];
     const fix = opens
       ? 'Install what the rules need, and apply again.'
       : 'Set `firewall: manage` to let lvsctl add the rules.';
-    const problem = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(blocked)}, ${LARGE_ANSWERS_HANG}. ${fix}`;
-    return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
+    const byEffect = Map.groupBy(blocked, ({ traffic }) =>
+      traffic.isResync ? IDLE_CONNECTIONS_LOST : LARGE_ANSWERS_HANG,
+    );
+    return [...byEffect].map(([effect, own]) => {
+      const problem = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(own)}, ${effect}. ${fix}`;
+      return withAdvice(problem, adviseAllowing(filter, own, facts));
+    });
   });
 }
 
@@ -126,7 +136,7 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
   });
   return [
     ...unreadable,
-    ...listIcmpWarnings(desired, facts),
+    ...listTolerableWarnings(desired, facts),
     ...listLostIcmpWarnings(desired, facts),
     ...doubts,
     ...listBorrowedRuleWarnings(desired, facts),

@@ -1,0 +1,142 @@
+/**
+ * Finds the unproven VRRP instances: those that may be cut off from a MASTER that serves the clients, for example by a
+ * switch port that does not forward yet (vrrp/protocol/restraints.ts). Any of these proves an instance or sync group:
+ * - Other agents are heard, and none of them is MASTER.
+ * - It is MASTER and forwards packets.
+ * - Its interface has neighbours. They may be behind the same blocked uplink, so this counts only if the instance has
+ * no services or has unmanaged peers, which could otherwise preempt it.
+ *
+ * Does no I/O.
+ */
+import type { Config } from '../../model/config/config.ts';
+import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
+import type { HasNeighbours } from '../kernel/neighbours.ts';
+import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+
+/** A sign of contact counts after this many advertisement intervals, in which another MASTER would have been heard. */
+const GRACE_INTERVALS = 3;
+
+export interface IsolationInputs {
+  readonly nowMs: number;
+  readonly reports: readonly InstanceReport[];
+  readonly peers: readonly Peer[];
+  readonly table: readonly ServiceEntry[];
+  readonly hasNeighbours: HasNeighbours;
+}
+
+/** An instance or a sync group, which is proven as a whole. */
+interface Group {
+  readonly names: readonly string[];
+  readonly routerIds: readonly string[];
+  /** The addresses and marks of its IPVS services. */
+  readonly serviceIds: readonly (string | number)[];
+  readonly hasForeignPeers: boolean;
+  readonly graceMs: number;
+  progress?: Progress;
+}
+
+interface Progress {
+  readonly contactSinceMs: number | null;
+  /** The packet count when the group became MASTER. null in other states. */
+  readonly packetsBefore: number | null;
+  readonly isProven: boolean;
+}
+
+/** The inputs, indexed once for all groups. */
+interface Observation extends Pick<IsolationInputs, 'nowMs' | 'hasNeighbours'> {
+  readonly reports: ReadonlyMap<string, InstanceReport>;
+  readonly heardPeers: 'all' | 'some' | 'none';
+  readonly peerMasters: ReadonlySet<string>;
+  readonly countPackets: (group: Group) => number;
+}
+
+export class IsolationTracker {
+  #groups: readonly Group[] = [];
+
+  configure(config: Config | null): void {
+    const before = new Map(this.#groups.map(({ routerIds, progress }) => [routerIds[0], progress]));
+    this.#groups = (config === null ? [] : listGroups(config)).map((group) => {
+      const progress = before.get(group.routerIds[0]);
+      return progress === undefined ? group : { ...group, progress };
+    });
+  }
+
+  /** Returns the names of the unproven instances. Call this about once a second, and after VRRP transitions. */
+  update(inputs: IsolationInputs): string[] {
+    const observation = observe(inputs);
+    return this.#groups.flatMap((group) => {
+      const reports = group.names.flatMap((name) => observation.reports.get(name) ?? []);
+      if (reports.length === 0) return [];
+      group.progress = advance(group, reports, observation);
+      return group.progress.isProven ? [] : group.names;
+    });
+  }
+}
+
+function advance(group: Group, reports: readonly InstanceReport[], observation: Observation): Progress {
+  const { progress, routerIds, hasForeignPeers, graceMs } = group;
+  const { nowMs, heardPeers, peerMasters, countPackets } = observation;
+  const isMaster = reports.some(({ state }) => state === 'MASTER');
+  if (isMaster && progress?.isProven && progress.packetsBefore !== null) return progress;
+  // What an agent finds when it starts has not just begun.
+  const before = progress ?? { contactSinceMs: nowMs - graceMs, packetsBefore: 0 };
+  const packets = isMaster ? countPackets(group) : 0;
+  const packetsBefore = before.packetsBefore ?? packets;
+  const isUnclaimed = heardPeers !== 'none' && !hasForeignPeers && !routerIds.some((id) => peerMasters.has(id));
+  const hasContact = isUnclaimed || packets > packetsBefore || isProvenByLinks(group, reports, observation);
+  const sinceMs = before.contactSinceMs ?? nowMs;
+  return {
+    contactSinceMs: hasContact ? sinceMs : null,
+    packetsBefore: isMaster ? packetsBefore : null,
+    isProven: (isUnclaimed && heardPeers === 'all') || (hasContact && nowMs - sinceMs >= graceMs),
+  };
+}
+
+function isProvenByLinks(group: Group, reports: readonly InstanceReport[], { hasNeighbours }: Observation): boolean {
+  if (!group.hasForeignPeers && group.serviceIds.length > 0) return false;
+  return reports.every((own) => (own.state === 'BACKUP' && own.master !== null) || hasNeighbours(own.interface));
+}
+
+function observe({ nowMs, reports, peers, table, hasNeighbours }: IsolationInputs): Observation {
+  const heard = peers.filter((peer) => isInContact(peer, nowMs));
+  const neighbours = new Map<string, boolean>();
+  let services: Map<string | number, ServiceEntry[]> | undefined;
+  return {
+    nowMs,
+    reports: new Map(reports.map((report) => [report.name, report])),
+    heardPeers: heard.length === 0 ? 'none' : heard.length < peers.length ? 'some' : 'all',
+    peerMasters: new Set(heard.flatMap(({ lastMessage }) => lastMessage?.masters ?? [])),
+    hasNeighbours: (device) => {
+      if (!neighbours.has(device)) neighbours.set(device, hasNeighbours(device));
+      return neighbours.get(device) === true;
+    },
+    countPackets: ({ serviceIds }) => {
+      services ??= Map.groupBy(table, ({ service: { id } }) => (id.kind === 'mark' ? id.mark : id.address));
+      return serviceIds.flatMap((id) => services?.get(id) ?? []).reduce((sum, { stats }) => sum + stats.inPackets, 0);
+    },
+  };
+}
+
+function listGroups({ instances, syncGroups, services }: Config): Group[] {
+  const groupNames = new Map(syncGroups.flatMap(({ name, members }) => members.map((member) => [member, name])));
+  const byVip = Map.groupBy(
+    services.flatMap(({ listen, mark }) => listen.map(({ address }) => ({ address, id: mark ?? address }))),
+    ({ address }) => address,
+  );
+  // The marked packets of a service without `listen` can be for any VIP.
+  const anyVip = services.flatMap(({ listen, mark }) => (listen.length === 0 ? (mark ?? []) : []));
+  const listServiceIds = ({ vips, extraVips }: InstanceConfig) =>
+    [...vips, ...extraVips].flatMap(({ address }) => byVip.get(address) ?? []).map(({ id }) => id);
+  const contested = instances.filter(({ speakers, foreignPeers }) => speakers.length + foreignPeers.length > 1);
+  const groups = Map.groupBy(contested, (instance) => groupNames.get(instance.name) ?? instance);
+  return [...groups.values()].map((members) => ({
+    names: members.map(({ name }) => name),
+    routerIds: members.flatMap(listInstanceIds),
+    serviceIds: [...new Set([...members.flatMap(listServiceIds), ...anyVip])],
+    hasForeignPeers: members.some(({ foreignPeers }) => foreignPeers.length > 0),
+    graceMs: GRACE_INTERVALS * Math.max(...members.map(({ advertIntervalMs }) => advertIntervalMs)),
+  }));
+}

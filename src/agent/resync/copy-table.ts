@@ -1,0 +1,130 @@
+/** The receiver's side of one resync: fetches a peer's connection table and loads it into the kernel. */
+import type { Config } from '../../model/config/config.ts';
+import { type ConnectionLine, getConnectionKey, parseConnectionLine } from '../../model/ipvs-connection.ts';
+import type { ResyncProgress } from '../../model/status/resync.ts';
+import type { ListTablePages } from '../kernel/connection-table.ts';
+import type { OpenSyncLoader, SyncEndpoint, SyncLoader } from '../kernel/local-sync-daemon.ts';
+import { decodeSyncMessage, encodeEmptyMessage, encodeSyncMessages, type SyncEntry } from '../wire/ipvs-sync.ts';
+import type { Channel } from './channel.ts';
+import { EntryResolver } from './entry-resolver.ts';
+import { KeySet } from './key-set.ts';
+import { type Batch, batchSchema, offerSchema } from './messages.ts';
+import { RecentCloses } from './recent-closes.ts';
+
+const MESSAGES_AT_ONCE = 50;
+
+/** The kernel's connection table. */
+export interface ConnectionTableAccess {
+  readonly listPages: ListTablePages;
+  readonly openLoader: OpenSyncLoader;
+}
+
+export interface CopyOptions extends ConnectionTableAccess {
+  readonly channel: Channel;
+  readonly config: Config;
+  readonly endpoint: SyncEndpoint;
+  readonly hasStarted: boolean;
+  readonly signal: AbortSignal;
+  readonly now: () => number;
+  /** First called when both the peer and the sync daemon have been reached. */
+  readonly onProgress: (progress: ResyncProgress) => void;
+}
+
+/**
+ * Resolves when this director has all open connections of the peer. A listing can skip lines, so it is repeated until
+ * it agrees with the peer's counters, or shows nothing that the earlier ones have missed.
+ * @throws Error
+ */
+export async function copyTable(options: CopyOptions): Promise<void> {
+  const { channel, endpoint, hasStarted, openLoader, onProgress } = options;
+  channel.send({ type: 'open', hasStarted });
+  const { entries, size } = await channel.receive(offerSchema);
+  let closes: RecentCloses | undefined;
+  const loader = await openLoader(endpoint, (message) => closes?.observe(decodeSyncMessage(endpoint.id, message)));
+  try {
+    // Tests the firewall even if there is nothing to copy today.
+    await loader.load([encodeEmptyMessage(endpoint.id)]);
+    onProgress({ passes: 0, listed: 0, size: entries === 'none' ? 0 : size, copied: 0, unknown: 0 });
+    if (entries === 'none') return;
+    const known = entries === 'older' ? await listOwnKeys(options) : new KeySet();
+    closes = new RecentCloses();
+    await new TableCopy(options, loader, known, closes).run(size);
+    await loader.confirm();
+  } finally {
+    loader.close();
+  }
+}
+
+async function listOwnKeys({ listPages, signal }: CopyOptions): Promise<KeySet> {
+  const keys = new KeySet();
+  for await (const page of listPages({ withOrigin: false })) {
+    signal.throwIfAborted();
+    for (const entry of page.map(parseConnectionLine)) if (entry !== undefined) keys.add(getConnectionKey(entry));
+  }
+  return keys;
+}
+
+class TableCopy {
+  readonly #options: CopyOptions;
+  readonly #loader: SyncLoader;
+  readonly #known: KeySet;
+  readonly #closes: RecentCloses;
+  readonly #resolver: EntryResolver;
+  readonly #startMs: number;
+  #copied = 0;
+  #unknown = 0;
+  /** Whether this pass has found an entry that the earlier ones should have had. */
+  #hasFoundMissed = false;
+
+  constructor(options: CopyOptions, loader: SyncLoader, known: KeySet, closes: RecentCloses) {
+    this.#options = options;
+    this.#loader = loader;
+    this.#known = known;
+    this.#closes = closes;
+    this.#resolver = new EntryResolver(options.config);
+    this.#startMs = options.now();
+  }
+
+  async run(expectedSize: number): Promise<void> {
+    const { channel, onProgress } = this.#options;
+    for (let [passes, size] = [0, expectedSize]; ; ) {
+      channel.send({ type: 'next' });
+      const batch = await channel.receive(batchSchema);
+      const entries = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);
+      await this.#load(entries);
+      await this.#load(this.#closes.finishBatch(entries));
+      this.#copied += entries.length;
+      const { listed, end } = batch;
+      if (end !== undefined) [passes, size] = [passes + 1, listed];
+      onProgress({ passes, listed, size, copied: this.#copied, unknown: this.#unknown });
+      if (end === undefined) continue;
+      if (end.open === this.#copied || (passes > 1 && !this.#hasFoundMissed)) return;
+      this.#hasFoundMissed = false;
+    }
+  }
+
+  #selectNew(line: ConnectionLine): SyncEntry | undefined {
+    if (!this.#known.add(getConnectionKey(line))) return undefined;
+    const resolved = this.#resolver.resolve(line);
+    if (resolved === 'unknown') this.#unknown++;
+    if (typeof resolved === 'string') return undefined;
+    // An entry with a packet since the start may be new, and connection sync copies it anyway. `idleSeconds` is rounded up.
+    if ((resolved.idleSeconds - 1) * 1000 > this.#options.now() - this.#startMs) this.#hasFoundMissed = true;
+    return resolved.entry;
+  }
+
+  async #load(entries: readonly SyncEntry[]): Promise<void> {
+    const messages = encodeSyncMessages(this.#options.endpoint.id, entries);
+    for (let sent = 0; sent < messages.length; sent += MESSAGES_AT_ONCE)
+      await this.#loader.load(messages.slice(sent, sent + MESSAGES_AT_ONCE));
+  }
+}
+
+/** @throws Error before any line is used, if one is malformed */
+function parseLines({ lines }: Batch): ConnectionLine[] {
+  return lines.map((line) => {
+    const entry = parseConnectionLine(line);
+    if (entry === undefined) throw new Error('it sent an invalid entry');
+    return entry;
+  });
+}

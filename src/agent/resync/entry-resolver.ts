@@ -1,0 +1,144 @@
+/**
+ * Turns a line of a peer's connection table into an entry for the sync daemon. The line lacks the forwarding method and
+ * the firewall mark, so they come from this director's configuration. Does no I/O.
+ */
+import type { Config } from '../../model/config/config.ts';
+import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
+import type { Listener } from '../../model/config/listen-address-schema.ts';
+import { acceptsPort, hasSeveralPorts } from '../../model/config/listeners.ts';
+import { PROBE_PORTS } from '../../model/config/via-vip-probes.ts';
+import type { Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
+import { type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { OPEN_STATES, SYNC_FLAGS, type SyncEntry } from '../wire/ipvs-sync.ts';
+import { getTemplateMark, isTemplate } from './offered-entries.ts';
+
+/** An older kernel shows a timer that is overdue as a huge number. */
+const MAX_EXPIRY_SECONDS = 2 ** 25;
+
+export interface ResolvedEntry {
+  readonly entry: SyncEntry;
+  /** The time since the entry's last packet. */
+  readonly idleSeconds: number;
+}
+
+interface ServiceListener {
+  readonly service: ServiceConfig;
+  readonly listener: Listener;
+}
+
+export class EntryResolver {
+  readonly #config: Config;
+  readonly #directors: ReadonlySet<string>;
+  readonly #byPort = new Map<string, ServiceConfig>();
+  readonly #byAddress: ReadonlyMap<string, readonly ServiceListener[]>;
+  readonly #byMark: ReadonlyMap<number | null, ServiceConfig>;
+  /** The services whose packets another program marks, by the address of each realserver. */
+  readonly #byRealserver: ReadonlyMap<string, readonly { service: ServiceConfig; port: number | null }[]>;
+
+  constructor(config: Config) {
+    const { services, directors } = config;
+    const listeners = services.flatMap((service) => service.listen.map((listener) => ({ service, listener })));
+    const toKey = ({ listener }: ServiceListener): string =>
+      `${listener.protocol} ${toKernelAddress(listener.address)}`;
+    this.#config = config;
+    this.#directors = new Set(directors.flatMap(({ dips }) => dips.map(({ address }) => toKernelAddress(address))));
+    for (const own of listeners) this.#byPort.set(`${toKey(own)} ${own.listener.port}`, own.service);
+    this.#byAddress = Map.groupBy(listeners, toKey);
+    this.#byMark = new Map(services.map((service) => [service.mark, service]));
+    this.#byRealserver = Map.groupBy(
+      services.flatMap((service) =>
+        service.externalMark ? service.realservers.map(({ address, port }) => ({ service, address, port })) : [],
+      ),
+      ({ address }) => toKernelAddress(address),
+    );
+  }
+
+  /** @returns `ignored` for an entry that no client needs, and `unknown` for one of no configured service */
+  resolve(line: ConnectionLine): ResolvedEntry | 'ignored' | 'unknown' {
+    const { client, clientPort, virtual, virtualPort, destination, expiresInSeconds } = line;
+    const isProbe = clientPort >= PROBE_PORTS.first && this.#directors.has(client);
+    // The kernel disables a template by setting its ports to 65535.
+    const isDisabled = clientPort === 0 && virtualPort === 0xffff;
+    if (isProbe || isDisabled || expiresInSeconds > MAX_EXPIRY_SECONDS) return 'ignored';
+    // A sync message cannot describe a tunnel between address families.
+    const isOneFamily = virtual.length === client.length && destination.length === client.length;
+    const service = isOneFamily ? this.#findService(line) : undefined;
+    if (service === undefined) return 'unknown';
+    if (this.#isRelayed(line, service)) return 'ignored';
+    return isTemplate(line) ? toTemplate(line, service) : this.#toConnection(line, service);
+  }
+
+  #findService(line: ConnectionLine): ServiceConfig | undefined {
+    const { protocol, virtual, virtualPort, destination, destinationPort } = line;
+    if (protocol === 'ip') return this.#byMark.get(getTemplateMark(line));
+    const exact = this.#byPort.get(`${protocol} ${virtual} ${virtualPort}`);
+    if (exact !== undefined) return exact;
+    // The template of an FTP service covers all ports.
+    const accepts = ({ listener }: ServiceListener): boolean =>
+      virtualPort === 0 ? listener.port === 21 : hasSeveralPorts(listener) && acceptsPort(listener, virtualPort);
+    const marked = this.#byRealserver.get(destination) ?? [];
+    const found =
+      this.#byAddress.get(`${protocol} ${virtual}`)?.find(accepts) ??
+      marked.find(({ service, port }) => destinationPort === ((service.mode === 'nat' && port) || virtualPort));
+    return found?.service;
+  }
+
+  /** Whether the entry only passes the connection on to the old MASTER. */
+  #isRelayed(line: ConnectionLine, service: ServiceConfig): boolean {
+    if (!this.#directors.has(line.destination) || findSorryMode(line, service) !== undefined) return false;
+    return !service.realservers.some(({ address }) => toKernelAddress(address) === line.destination);
+  }
+
+  #toConnection(line: ConnectionLine, service: ServiceConfig): ResolvedEntry | 'ignored' {
+    const { protocol, expiresInSeconds } = line;
+    const state = OPEN_STATES.get(protocol);
+    if (state === undefined || line.state !== (protocol === 'udp' ? 'UDP' : 'ESTABLISHED')) return 'ignored';
+    const flags = protocol === 'udp' ? SYNC_FLAGS.inactive : 0;
+    // The kernel rounds the remaining time down. The next packet restores the whole timeout.
+    const entry = toSyncEntry(line, service, { flags, state, timeoutSeconds: expiresInSeconds + 1 });
+    return { entry, idleSeconds: getIdleTimeoutMs(this.#config, protocol) / 1000 - expiresInSeconds };
+  }
+}
+
+export function getIdleTimeoutMs({ ipvs: { timeoutsMs } }: Config, protocol: string): number {
+  if (protocol === 'udp') return timeoutsMs.udp ?? KERNEL_DEFAULT_TIMEOUTS.udpMs;
+  // SCTP has the same default as TCP, and no setting.
+  return (protocol === 'tcp' ? timeoutsMs.tcp : null) ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs;
+}
+
+/** A template keeps the timeout that it was created with, so it gets the whole one and not the remaining time. */
+function toTemplate(line: ConnectionLine, service: ServiceConfig): ResolvedEntry | 'ignored' {
+  if (service.persistence === null) return 'ignored';
+  const timeoutSeconds = Math.ceil(service.persistence.timeoutMs / 1000);
+  const state = line.state === 'ASSURED' ? 1 : 0;
+  const entry = toSyncEntry(line, service, { flags: SYNC_FLAGS.template, state, timeoutSeconds });
+  return { entry, idleSeconds: timeoutSeconds - line.expiresInSeconds };
+}
+
+function toSyncEntry(
+  line: ConnectionLine,
+  service: ServiceConfig,
+  { flags, state, timeoutSeconds }: Pick<SyncEntry, 'flags' | 'state' | 'timeoutSeconds'>,
+): SyncEntry {
+  const { protocol, client, clientPort, virtual, virtualPort, destination, destinationPort } = line;
+  const method = SYNC_FLAGS[findSorryMode(line, service) ?? service.mode];
+  const mark = service.mark ?? 0;
+  return {
+    protocol,
+    client,
+    clientPort,
+    virtual,
+    virtualPort,
+    destination,
+    destinationPort,
+    flags: flags | method,
+    state,
+    mark,
+    timeoutSeconds,
+  };
+}
+
+function findSorryMode({ destination }: ConnectionLine, { sorry }: ServiceConfig): Mode | undefined {
+  if (sorry?.kind === 'host') return toKernelAddress(sorry.address) === destination ? sorry.mode : undefined;
+  return sorry !== null && /^(7F000001|(0000:){7}0001)$/.test(destination) ? 'dr' : undefined;
+}

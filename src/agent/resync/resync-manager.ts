@@ -1,0 +1,211 @@
+/**
+ * Copies the connection tables of the peers, and offers this director's table to them. The kernel syncs a connection
+ * only when it has traffic, so a director that has been away would never learn the idle ones.
+ */
+import type { Address } from '../../model/address.ts';
+import { canRelayConnections } from '../../model/config/listeners.ts';
+import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../model/config/peer-sync-settings.ts';
+import type { ResyncState } from '../../model/status/agent-state.ts';
+import { formatResync, isUnderWay, RESYNC_LIMIT_MS } from '../../model/status/resync.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
+import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import type { Journal } from '../runtime/journal.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+import { type Channel, ChannelListener, connectChannel } from './channel.ts';
+import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
+import { getIdleTimeoutMs } from './entry-resolver.ts';
+import { selectEntries } from './offered-entries.ts';
+import { type Attempt, formatFailure, PeerResync } from './peer-resync.ts';
+import { countEntries, serveTable } from './serve-table.ts';
+
+/** An older kernel lists this many entries in a second or two. */
+const SMALL_TABLE = 30_000;
+
+export interface ResyncManagerOptions {
+  readonly clock: Clock;
+  readonly journal: Journal;
+  readonly connectionTable: ConnectionTableAccess;
+  readonly peers: () => readonly Peer[];
+  readonly keys: () => readonly Uint8Array[];
+  readonly reports: () => readonly InstanceReport[];
+  readonly relayedVips: () => readonly string[];
+  /** The IPVS table at the last reconciliation. */
+  readonly table: () => readonly ServiceEntry[];
+  /** Whether the receiving sync daemon runs, and the VRRP roles are known. */
+  readonly canLoad: () => boolean;
+  /** Called when a resync has ended. */
+  readonly onChange: () => void;
+}
+
+interface Setup extends StoredConfig {
+  readonly address: Address;
+  readonly endpoint: SyncEndpoint;
+}
+
+export class ResyncManager {
+  readonly #options: ResyncManagerOptions;
+  readonly #listener: ChannelListener;
+  /** The channel on which each peer is copying this director's table. */
+  readonly #served = new Map<Address, Channel>();
+  #resyncs = new Map<string, PeerResync>();
+  /** null if this director has no connection sync. */
+  #setup: Setup | null = null;
+
+  constructor(options: ResyncManagerOptions) {
+    this.#options = options;
+    this.#listener = new ChannelListener({
+      keys: options.keys,
+      isPeer: (source) => options.peers().some(({ address }) => address === source),
+      onChannel: (channel, source) => void this.#serve(channel, source),
+    });
+  }
+
+  /** @param stored - null stops all resyncs */
+  configure(stored: StoredConfig | null): void {
+    const before = this.#setup;
+    this.#setup = stored && toSetup(stored);
+    const isNewChannel = JSON.stringify(before?.endpoint) !== JSON.stringify(this.#setup?.endpoint);
+    for (const resync of this.#resyncs.values()) {
+      if (isNewChannel) resync.interrupt();
+      // The new configuration may have the services of the entries that were left out.
+      if (isNewChannel || resync.state.unknown > 0) resync.request();
+    }
+    if (this.#setup === null) for (const channel of this.#served.values()) channel.close();
+    this.update();
+  }
+
+  /** Starts the resyncs that are due. Call this at every peer sync message, and about once a second. */
+  update(): void {
+    const { clock, journal, keys, canLoad, onChange } = this.#options;
+    const setup = keys().length === 0 ? null : this.#setup;
+    const peers = setup === null ? [] : this.#options.peers();
+    this.#listener.bind(peers.length === 0 ? undefined : setup?.address);
+    const before = this.#resyncs;
+    this.#resyncs = new Map();
+    for (const peer of peers) {
+      const onEnd = (): void => {
+        this.update();
+        onChange();
+      };
+      const resync =
+        before.get(peer.director) ??
+        new PeerResync(peer, { clock, journal, copy: (...given) => this.#copy(...given), onEnd });
+      this.#resyncs.set(peer.director, resync);
+      resync.update(peer, canLoad());
+    }
+    for (const [director, resync] of before) if (!this.#resyncs.has(director)) resync.interrupt();
+  }
+
+  /** Copies the tables of all peers again. */
+  request(): void {
+    for (const resync of this.#resyncs.values()) resync.request();
+    this.update();
+  }
+
+  /** Call this after one or more VRRP transitions. */
+  onTransitions(transitions: readonly { readonly from: string; readonly to: string }[]): void {
+    const hasTakenOver = transitions.some(({ to }) => to === 'MASTER');
+    // The peer's entries are now older than those of this director, and must no longer replace them.
+    if (hasTakenOver) for (const resync of this.#resyncs.values()) resync.interrupt();
+    // The fault may have been a link that carries connection sync but no peer sync.
+    const hasRecovered = transitions.some(({ from }) => from === 'FAULT');
+    if (hasRecovered || (hasTakenOver && this.#needsLastEntries())) this.request();
+  }
+
+  /** The old MASTER's kernel holds back its last sync message for up to 3 s, and no relay saves a NAT connection. */
+  #needsLastEntries(): boolean {
+    const { clock, peers, table } = this.#options;
+    const isPlanned = peers().every((peer) => isInContact(peer, clock.now()));
+    return (
+      isPlanned && !this.#setup?.config.services.every(canRelayConnections) && countEntries(table()) <= SMALL_TABLE
+    );
+  }
+
+  get isOffered(): boolean {
+    return this.#listener.isListening;
+  }
+
+  /** undefined if this director copies no tables. */
+  get isUnderWay(): boolean | undefined {
+    return this.states?.some(isUnderWay);
+  }
+
+  get states(): ResyncState[] | undefined {
+    return this.#resyncs.size === 0 ? undefined : [...this.#resyncs.values()].map(({ state }) => state);
+  }
+
+  get alarms(): string[] {
+    const { clock, peers } = this.#options;
+    const { problem } = this.#listener;
+    // Without contact, peer sync has an alarm for the same cause.
+    const isClosed = problem !== null && peers().some((peer) => isInContact(peer, clock.now()));
+    return [
+      ...(isClosed
+        ? [
+            `the other directors cannot copy this director's connection table: ${problem}; free TCP port ${PEER_SYNC_PORT}`,
+          ]
+        : []),
+      ...(this.states ?? []).flatMap((resync) => this.#findAlarm(resync) ?? []),
+    ];
+  }
+
+  #findAlarm(resync: ResyncState): string | undefined {
+    const { director, state, problem, startedAt } = resync;
+    if (state === 'failed') return formatFailure(director, problem);
+    if (state !== 'incomplete' || this.#setup === null) return undefined;
+    const { config } = this.#setup;
+    // After the longest timeout, the missing entries have expired or been synced.
+    const timeoutsMs = [getIdleTimeoutMs(config, 'tcp'), getIdleTimeoutMs(config, 'udp')];
+    const longestMs = config.services.reduce(
+      (ms, { persistence }) => Math.max(ms, persistence?.timeoutMs ?? 0),
+      Math.max(...timeoutsMs),
+    );
+    if (this.#options.clock.wall() - (startedAt ?? 0) >= longestMs) return undefined;
+    return `${formatResync(resync)}; after ${RESYNC_LIMIT_MS / 60_000} minutes it has stopped, so a failover can lose idle connections; Linux 6.14 or later on ${director} lists a large table much faster`;
+  }
+
+  async #copy(peer: Peer, attempt: Attempt): Promise<void> {
+    const { clock, keys, connectionTable } = this.#options;
+    const { signal } = attempt;
+    if (this.#setup === null) throw new Error('connection sync is off');
+    const { config, address, endpoint } = this.#setup;
+    const channel = await connectChannel(address, peer.address, keys());
+    signal.addEventListener('abort', () => channel.close());
+    try {
+      signal.throwIfAborted();
+      await copyTable({ ...connectionTable, ...attempt, channel, config, endpoint, now: () => clock.now() });
+    } finally {
+      channel.close();
+    }
+  }
+
+  async #serve(channel: Channel, source: Address): Promise<void> {
+    const { clock, connectionTable, table, peers, reports, relayedVips } = this.#options;
+    const config = this.#setup?.config;
+    this.#served.get(source)?.close();
+    this.#served.set(source, channel);
+    const getRoles = () => {
+      const heard = peers().filter((peer) => isInContact(peer, clock.now()));
+      const peerMasters = new Set(heard.flatMap(({ lastMessage }) => lastMessage?.masters ?? []));
+      return { reports: reports(), peerMasters, relayedVips: relayedVips() };
+    };
+    if (config !== undefined) {
+      const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
+      // The receiver reports a failure, and tries again.
+      await serveTable(channel, { ...connectionTable, table, select, now: () => clock.now() }).catch(() => {});
+    }
+    channel.close();
+    if (this.#served.get(source) === channel) this.#served.delete(source);
+  }
+}
+
+function toSetup(stored: StoredConfig): Setup | null {
+  const { config, self } = stored;
+  const address = listPeerSyncEndpoints(config).find(({ director }) => director === self)?.address;
+  const endpoint = config.services.length === 0 ? undefined : findSyncEndpoint(config, self);
+  return address === undefined || endpoint === undefined ? null : { ...stored, address, endpoint };
+}

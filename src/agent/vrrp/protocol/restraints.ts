@@ -1,0 +1,63 @@
+/**
+ * Restraints keep a director that has been away from displacing the one that serves the clients (an extension to the
+ * RFC). The supervisor sets them. Unlike a hold, a restraint never delays the takeover from a dead MASTER. Does no I/O.
+ *
+ * - An *unproven* instance may be cut off from the network. If it becomes MASTER because it hears nobody, it advertises
+ * a low priority. It still serves, but any other MASTER wins when they meet, whichever program that runs.
+ * - A *non-preempting* instance accepts a MASTER with a lower priority.
+ */
+import type { EventOf, Instance, Restraints, Step } from './instance-state.ts';
+import { masterDownMs } from './timer-intervals.ts';
+
+/** The priorities from `prefer` are 10 apart, so two unproven MASTERs keep their order. */
+const LOW_PRIORITY_DIVISOR = 10;
+
+export function getAdvertisedPriority({ priority, lowersPriority }: Instance): number {
+  return lowersPriority && priority < 255 ? Math.max(1, Math.floor(priority / LOW_PRIORITY_DIVISOR)) : priority;
+}
+
+/** Returns the event that gives an instance its restraint, or undefined if it already has it. */
+export function findRestraintChange(instance: Instance, restraints: Restraints = {}): EventOf<'restrain'> | undefined {
+  const { name } = instance.setup;
+  const restraint = Object.hasOwn(restraints, name) ? restraints[name] : undefined;
+  const isSame =
+    restraint?.isUnproven === instance.restraint?.isUnproven &&
+    restraint?.isNonPreempting === instance.restraint?.isNonPreempting;
+  return isSame ? undefined : { type: 'restrain', restraint: restraint ?? {} };
+}
+
+export function onRestrain(before: Instance, { restraint }: EventOf<'restrain'>): Step {
+  const { lowersPriority, ...rest } = before;
+  // A slow supervisor may connect only after the instance has become MASTER.
+  const isLate = !before.restraint?.isUnproven && before.state === 'MASTER' && before.advertsReceived === 0;
+  const instance: Instance = {
+    ...rest,
+    restraint,
+    ...(restraint.isUnproven && (lowersPriority || isLate) && { lowersPriority: true }),
+  };
+  return { instance: restraint.isNonPreempting ? cancelPreemption(instance) : instance, effects: [] };
+}
+
+/** An instance that preempts has not restarted its timer at the last advertisement, so this does it afterwards. */
+function cancelPreemption(instance: Instance): Instance {
+  const { state, setup, priority, masterAdvertMs, masterDownAtMs, heardAtMs, relay } = instance;
+  if (state !== 'BACKUP' || heardAtMs === null || masterDownAtMs === null || relay?.handsOver) return instance;
+  const dueMs = Math.max(masterDownAtMs, heardAtMs + masterDownMs(setup.version, priority, masterAdvertMs));
+  return { ...instance, masterDownAtMs: dueMs, relay: null };
+}
+
+/** Decides whether an instance that is about to become MASTER advertises a low priority. */
+export function choosePriorityForTakeover(before: Instance, nowMs: number): Instance {
+  const { lowersPriority: _, ...instance } = before;
+  return instance.restraint?.isUnproven && mayDisplaceUnheardMaster(instance, nowMs)
+    ? { ...instance, lowersPriority: true }
+    : instance;
+}
+
+function mayDisplaceUnheardMaster(instance: Instance, nowMs: number): boolean {
+  const { setup, priority, masterPriority, masterAdvertMs, heardAtMs, sinceMs, relay } = instance;
+  if (relay !== null) return false;
+  if (heardAtMs === null || heardAtMs < sinceMs) return true;
+  // With preemption, a low priority after a real crash would make a third director take the role.
+  return nowMs - heardAtMs >= 3 * masterAdvertMs && !setup.preempt && (masterPriority ?? 0) <= priority;
+}

@@ -1,0 +1,99 @@
+/** Tests when the supervisor restrains a VRRP instance. */
+import { describe, expect, it } from 'vitest';
+import { RestraintManager } from '../../../src/agent/failover/restraint-manager.ts';
+import { instanceReport } from '../instance-report-fixture.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+
+const VIP = '10.77.1.100';
+
+function createDirector({ instance = '', self = 'lb1', change = (text) => text, ...initial } = {}) {
+  const world = { nowMs: 0, report: {}, peerMasters: null, packets: 0, hasNeighbours: false, ...initial };
+  let sent = {};
+  const manager = new RestraintManager({
+    observe: () => ({
+      nowMs: world.nowMs,
+      reports: ['public', 'inside'].map((name) => instanceReport({ name, ...world.report })),
+      peers: [{ lastMessage: world.peerMasters && { atMs: world.nowMs, masters: world.peerMasters } }],
+      table: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }],
+      hasNeighbours: () => world.hasNeighbours,
+    }),
+    isResyncing: () => world.isResyncing,
+    send: ({ restraints }) => (sent = restraints),
+  });
+  manager.configure(storedConfig(change(webTopology({ ports: [80], instance })), { self }));
+  /** Changes the world, and returns the restraints after some seconds. */
+  return (seconds, changes = {}) => {
+    Object.assign(world, changes);
+    manager.update();
+    for (let second = 0; second < seconds; second++) {
+      world.nowMs += 1_000;
+      manager.update();
+    }
+    return Object.entries(sent).flatMap(([name, own]) => Object.keys(own).map((key) => `${name} ${key}`));
+  };
+}
+
+const MASTER = { report: { state: 'MASTER' } };
+const UNPROVEN = ['public isUnproven'];
+
+describe('an instance is unproven', () => {
+  it('until it has had clients for three intervals, whatever its neighbours', () => {
+    const run = createDirector({ hasNeighbours: true, packets: 50 });
+    expect(run(4)).toEqual(UNPROVEN);
+    expect(run(600, MASTER)).toEqual(UNPROVEN);
+    expect(run(2, { packets: 51 })).toEqual(UNPROVEN);
+    expect(run(1)).toEqual([]);
+    expect(run(5, { peerMasters: [VIP] })).toEqual([]);
+    expect(run(0, { report: { state: 'BACKUP' } })).toEqual(UNPROVEN);
+  });
+
+  it('while its peer is MASTER, but not if its peer is heard and is not', () => {
+    const run = createDirector({ peerMasters: [VIP] });
+    expect(run(10, MASTER)).toEqual(UNPROVEN);
+    expect(run(0, { peerMasters: [] })).toEqual([]);
+  });
+
+  it('never on a MASTER that had clients before the agent restarted', () => {
+    expect(createDirector({ ...MASTER, packets: 50 })(0)).toEqual([]);
+  });
+
+  it.each([
+    ['has an unmanaged peer', { instance: ', peers: [10.77.1.13]' }],
+    ['has no services', { change: (text) => text.slice(0, text.indexOf('services:')) }],
+  ])('only until its link has neighbours if it %s', (_name, options) => {
+    const run = createDirector(options);
+    expect(run(60, MASTER)).toEqual(UNPROVEN);
+    expect(run(3, { hasNeighbours: true })).toEqual([]);
+  });
+
+  it('together with its sync group', () => {
+    const group =
+      '  inside: { vrid: 52, vips: [10.77.1.2], prefer: [lb1, lb2] }\nsync_groups: { both: [public, inside] }\n';
+    const run = createDirector({
+      change: (text) => text.replace('check_defaults', `${group}$&`),
+      hasNeighbours: true,
+    });
+    expect(run(60, MASTER)).toEqual([...UNPROVEN, 'inside isUnproven']);
+    expect(run(3, { packets: 1 })).toEqual([]);
+  });
+});
+
+describe('preemption', () => {
+  const options = { instance: ', preempt: true', peerMasters: [] };
+  const WAITS = 'public isNonPreempting';
+
+  it('waits for the resync, unless only a failure of the MASTER can cause it', () => {
+    const run = createDirector(options);
+    expect(run(60, { isResyncing: true })).toEqual([WAITS]);
+    expect(run(0, { isResyncing: false })).toEqual([]);
+    expect(createDirector({ ...options, self: 'lb2' })(0, { isResyncing: true })).toEqual([]);
+  });
+
+  it('waits 3 s for the agent of a MASTER that has just been heard, but not without connection sync', () => {
+    const run = createDirector({ ...options, peerMasters: null, isResyncing: false });
+    expect(run(60, MASTER)).toContain(WAITS);
+    expect(run(2, { report: { since: 5, lastAdvert: { at: 6 } } })).toContain(WAITS);
+    expect(run(1)).not.toContain(WAITS);
+    expect(createDirector({ ...options, peerMasters: null })(0)).not.toContain(WAITS);
+  });
+});

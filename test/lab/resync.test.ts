@@ -1,0 +1,257 @@
+/** Tests that a director that returns learns all connections, and does not displace the one that serves them. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { cutLink, heal, powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
+import { CLIENT_SOURCES, getAddress } from '../../vm-lab/hosts-and-addresses.ts';
+import { startLongLivedConnections, startRequests, startSequentialRequests } from '../../vm-lab/traffic.ts';
+import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
+import { labForTests } from './lab-for-tests.ts';
+import { countActive, fillTables, openIdleConnections, readState, URLS, waitUntilReady } from './resync/steps.ts';
+import { buildUdpEchoScript } from './scheduler-setup.ts';
+
+const LONG = { timeout: 600_000 };
+const WAIT = { timeout: 60_000, interval: 300 };
+const NONE_LOST = { dr: 0, nat: 0 };
+
+function createCommands(lab, situation) {
+  let topology = situationPath(situation);
+  const run = async (...args) => {
+    const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', topology]);
+    expect(exitCode, stdout + stderr).toBe(0);
+    return `${stdout}\n${stderr}`;
+  };
+  const applyChanged = async (change) => {
+    const folder = await mkdtemp(join(tmpdir(), 'lvsctl-resync-'));
+    const original = situationPath(situation);
+    topology = join(folder, 'topology.yaml');
+    onTestFinished(async () => {
+      topology = original;
+      await rm(folder, { recursive: true });
+    });
+    await writeFile(topology, change(await readFile(original, 'utf8')));
+    return run('apply', '--yes');
+  };
+  const waitForMaster = (director) =>
+    expect.poll(() => findVipOwners(lab(), '10.77.1.140', [director]), WAIT).toEqual([director]);
+  return { run, applyChanged, waitForMaster };
+}
+
+describe('every kind of entry', () => {
+  const lab = labForTests({ fresh: true });
+  const { run, waitForMaster } = createCommands(lab, 'resync/every-kind');
+  const urls = { ...URLS, ipv6: 'http://[fd77:1::140]/' };
+  const clients = CLIENT_SOURCES.slice(-6);
+
+  /** Returns the realserver of each client in the persistent services. Without a template, the order decides. */
+  async function visit(from) {
+    const groups = ['10.77.1.142', '10.77.1.143'].map((vip) => ({
+      name: vip,
+      protocol: 'tcp',
+      port: 80,
+      isHeld: false,
+      from,
+      to: [vip],
+      count: from.length,
+    }));
+    const { visits } = await startSequentialRequests(lab(), groups).report;
+    return Object.values(visits)
+      .flatMap((own) => own.map((one) => `${one.from} ${one.to} ${one.server ?? one.cause}`))
+      .sort();
+  }
+  /** Neighbours in `clients` have different realservers, so round-robin gives another result in this order. */
+  const revisit = () => visit([0, 2, 4, 1, 3, 5].map((index) => clients[index]));
+
+  const listOpen = (director) =>
+    sh(lab(), director, `awk '$8 ~ /^(ESTABLISHED|UDP|ASSURED)$/ { NF = 8; print }' /proc/net/ip_vs_conn | sort`);
+
+  it('is copied by a BACKUP that reboots, so that a crash of the MASTER loses none', LONG, async () => {
+    await run('apply', '--yes');
+    for (const web of ['web1', 'web2']) await sh(lab(), web, buildUdpEchoScript(getAddress(web, 'back'), [9000]));
+    const udp = { name: 'udp', protocol: 'udp', port: 9000, from: clients, to: ['10.77.1.141'], count: 6 };
+    await startSequentialRequests(lab(), [{ ...udp, isHeld: false }]).report;
+    expect(Object.keys(await sendRequests(lab(), 'http://[fd77:1::143]/', 3))).toHaveLength(1);
+    const realservers = await visit(clients);
+    const countLost = await openIdleConnections(lab(), urls);
+
+    await reboot(lab(), 'lb2');
+    await waitUntilReady(lab(), 'lb2');
+    const status = await run('status');
+    console.log(status.match(/^resync.*/gm));
+    expect(status).toMatch(/^resync from lb1: complete, 9\d\d entries copied, \d/m);
+    const entries = await listOpen('lb1');
+    for (const kind of [/^UDP /m, /^TCP \w+ 0000 /m, /^IP \w{8} 0000 /m, /^IP fd77/m]) expect(entries).toMatch(kind);
+    expect(await listOpen('lb2')).toBe(entries);
+    const listPersistent = (director) =>
+      sh(lab(), director, "ipvsadm -Ln --persistent-conn | awk '{ print $2, $4, $5 }'");
+    expect((await listPersistent('lb2')).split('\n').sort()).toEqual((await listPersistent('lb1')).split('\n').sort());
+
+    await powerOff(lab(), 'lb1');
+    await waitForMaster('lb2');
+    const lost = await countLost();
+    console.log(`lost in the crash: ${JSON.stringify(lost)}`);
+    expect(lost).toEqual({ ...NONE_LOST, ipv6: 0 });
+    expect(await revisit()).toEqual(realservers);
+  });
+
+  it('survives the maintenance of both directors with a reboot', LONG, async () => {
+    await waitUntilReady(lab(), 'lb1');
+    const realservers = await visit(clients);
+    const countLost = await openIdleConnections(lab(), urls);
+    const readBoots = () =>
+      Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, 'cat /proc/sys/kernel/random/boot_id')));
+    const boots = await readBoots();
+    await run('maintain', 'lb1', 'lb2', '--run', 'systemctl reboot');
+    expect(new Set([...boots, ...(await readBoots())]).size).toBe(4);
+    const lost = await countLost();
+    console.log(`lost in the maintenance: ${JSON.stringify(lost)}`);
+    expect(lost).toEqual({ ...NONE_LOST, ipv6: 0 });
+    expect(await revisit()).toEqual(realservers);
+  });
+});
+
+describe('a director that returns', () => {
+  const lab = labForTests({ fresh: true, directorMemoryMib: 512 });
+  const { run, applyChanged, waitForMaster } = createCommands(lab, 'resync/dr-and-nat');
+  const isolate = (director) => Promise.all(['front', 'back'].map((network) => cutLink(lab(), director, network)));
+  const countTransitions = async (director) =>
+    (await readState(lab(), director)).vrrp.instances.map(({ transitions }) => transitions);
+
+  /** Lets lb1 become MASTER behind ports that do not forward, while lb2 gets new connections and requests. */
+  async function expectLb2ToKeepServing(isTimeToForward) {
+    await waitForMaster('lb2');
+    const transitions = await countTransitions('lb2');
+    const countLost = await openIdleConnections(lab(), URLS, 10);
+    const busy = Object.values(URLS).map((url) => startLongLivedConnections(lab(), url, { freshSource: true }));
+    const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs: 900, freshSource: true });
+    await waitForMaster('lb1');
+    await expect.poll(isTimeToForward, WAIT).toBe(true);
+    await heal(lab(), 'lb1');
+    await waitUntilReady(lab(), 'lb1');
+    const cut = await Promise.all(busy.map(async (load) => (await load.stop()).cutConnections));
+    const result = { idle: await countLost(), busy: cut, failed: (await requests.stop()).failed };
+    console.log(`lost: ${JSON.stringify(result)}; lb1: ${(await readState(lab(), 'lb1')).vrrp.instances[0].cause}`);
+    expect(result).toEqual({ idle: NONE_LOST, busy: [0, 0], failed: 0 });
+    expect(await countTransitions('lb2')).toEqual(transitions);
+  }
+
+  it('leaves the role to the serving one if its switch ports forward 12 s late', LONG, async () => {
+    await run('apply', '--yes');
+    await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
+    await isolate('lb1');
+    await reboot(lab(), 'lb1');
+    await expectLb2ToKeepServing(async () => {
+      const state = await readState(lab(), 'lb1');
+      return state !== undefined && state.at - state.startedAt >= 12_000;
+    });
+  });
+
+  it('does so too if it was cut off as BACKUP', LONG, async () => {
+    await isolate('lb1');
+    await expectLb2ToKeepServing(async () => (await readState(lab(), 'lb1')).vrrp.instances[0].loweredPriority === 11);
+  });
+
+  it(
+    'serves alone after a cold boot, and keeps the role when the preferred one starts in isolation',
+    LONG,
+    async () => {
+      await Promise.all([powerOff(lab(), 'lb1'), powerOff(lab(), 'lb2')]);
+      await isolate('lb1');
+      await Promise.all([powerOn(lab(), 'lb1'), powerOn(lab(), 'lb2')]);
+      await expect.poll(() => sendRequests(lab(), URLS.nat, 4), WAIT).toEqual({ web1: 2, web2: 2 });
+      await expectLb2ToKeepServing(async () => !(await readState(lab(), 'lb2')).vrrp.instances[0].loweredPriority);
+    },
+  );
+
+  it('gets the connections whose sync messages were lost before a planned failover', LONG, async () => {
+    await waitUntilReady(lab(), 'lb1');
+    const rule = 'INPUT -s 10.77.2.12 -p udp --dport 8848 -j DROP';
+    await sh(lab(), 'lb1', `iptables-legacy -I ${rule}`);
+    const countLost = await openIdleConnections(lab(), URLS, 50);
+    await sh(lab(), 'lb1', `iptables-legacy -D ${rule}`);
+    expect(await countActive(lab(), 'lb1')).toBeLessThan(20);
+    await run('failover', '--to', 'lb1');
+    await powerOff(lab(), 'lb2');
+    expect(await countLost()).toEqual(NONE_LOST);
+  });
+
+  it('preempts only after the resync', LONG, async () => {
+    await waitUntilReady(lab(), 'lb2');
+    await applyChanged((text) => text.replaceAll('prefer: [lb1, lb2]', '$&, preempt: true'));
+    // This many entries take longer than the master-down interval.
+    await fillTables(lab(), 0, 80_000);
+    const countLost = await openIdleConnections(lab());
+    await reboot(lab(), 'lb1');
+    await waitUntilReady(lab(), 'lb1', 'MASTER');
+    const [{ at, message }] = (
+      await sh(lab(), 'lb1', 'grep resync_completed /var/lib/lvs-agent/events.jsonl | tail -1')
+    )
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    console.log(message);
+    expect((await readState(lab(), 'lb1')).vrrp.instances[0].since).toBeGreaterThan(at);
+    await powerOff(lab(), 'lb2');
+    expect(await countLost()).toEqual(NONE_LOST);
+  });
+});
+
+describe('the resync', () => {
+  const lab = labForTests({ fresh: true });
+  const { run, applyChanged } = createCommands(lab, 'resync/dr-and-nat');
+  const readResync = async () => (await readState(lab(), 'lb2'))?.resync?.[0];
+
+  it('misses no idle connection and revives no closed one while the table changes', LONG, async () => {
+    await applyChanged((text) => `${text}ipvs: { timeouts: { tcp_fin: 5s } }\n`);
+    await expect.poll(() => fillTables(lab(), 0, 40_000).then(() => countActive(lab(), 'lb1')), WAIT).toBe(40_000);
+    // The requests stay open for a while, so that the listing sees many of them.
+    const requests = startRequests(lab(), `${URLS.dr}slow`, { intervalMs: 10, timeoutMs: 150, freshSource: true });
+    await reboot(lab(), 'lb2');
+    await waitUntilReady(lab(), 'lb2');
+    await requests.stop();
+    const resync = await readResync();
+    console.log(JSON.stringify(resync));
+    expect(resync.passes).toBeGreaterThan(1);
+    expect(resync.copied).toBeGreaterThan(40_000);
+    // A few requests stay established on the MASTER too, because the busy lab loses their last packet.
+    const countSurplus = async () => (await countActive(lab(), 'lb2')) - (await countActive(lab(), 'lb1'));
+    await expect.poll(countSurplus, WAIT).toBe(0);
+    // The listing skips lines while the closed entries expire.
+    const countClosed = () => sh(lab(), 'lb2', 'ipvsadm -Ln | awk \'$1 == "->" { sum += $6 } END { print sum }\'');
+    await expect.poll(countClosed, WAIT).toBe('0');
+    expect(await sh(lab(), 'lb2', "grep -c '^TCP 0A4D09.*ESTABLISHED' /proc/net/ip_vs_conn")).toBe('40000');
+    expect((await readState(lab(), 'lb1')).resync).toMatchObject([{ state: 'complete', copied: 0 }]);
+  });
+
+  it('is an alarm behind a firewall, until lvsctl opens it for the peers', LONG, async () => {
+    const allowed = ['-i lo', '-i eth0', '-m conntrack --ctstate ESTABLISHED,RELATED', '-p 112', '-p icmp'];
+    const rules = [...allowed, '-p tcp --dport 80', '-p tcp --dport 61000:65535', '-p udp --dport 8112'];
+    for (const [director, peer] of [
+      ['lb1', 12],
+      ['lb2', 11],
+    ]) {
+      const own = [...rules, `-s 10.77.2.${peer} -p udp --dport 8848`].map(
+        (rule) => `iptables-legacy -A INPUT ${rule} -j ACCEPT`,
+      );
+      await sh(lab(), director, `${own.join('; ')}; iptables-legacy -P INPUT DROP`);
+    }
+    const restart = () => sh(lab(), 'lb2', 'systemctl restart lvs-agent');
+    const readStatus = async () => (await lvsctl(lab(), ['status', situationPath('resync/dr-and-nat')])).stdout;
+    await restart();
+    await expect.poll(readStatus, WAIT).toMatch(/! lb2: cannot copy the connection table of lb1.*TCP port 8112/);
+    expect(await run('apply', '--yes')).toMatch(/blocks .*8112.*does not learn the idle connections/);
+
+    await sh(lab(), 'lb1', 'iptables-legacy -A INPUT -p tcp --dport 8112 -j ACCEPT');
+    await restart();
+    await expect.poll(readStatus, WAIT).toMatch(/! lb2: cannot copy.*UDP port 8848.*own address/);
+    await sh(lab(), 'lb1', 'iptables-legacy -D INPUT -p tcp --dport 8112 -j ACCEPT');
+
+    await applyChanged((text) => `${text}firewall: manage\n`);
+    await expect.poll(async () => (await readResync()).state, { ...WAIT, timeout: 120_000 }).toBe('complete');
+    const listRules = () => sh(lab(), 'lb1', "iptables-legacy -S | grep -e '-p tcp .*8112' || :");
+    expect(await listRules()).toMatch(/^-A \S+ -s 10.77.1.12\/32 [^\n]*ACCEPT$/);
+    await run('destroy', '--yes');
+    expect(await listRules()).toBe('');
+    expect(await sh(lab(), 'lb1', "ss -Htln 'sport = 8112'")).toBe('');
+  });
+});
