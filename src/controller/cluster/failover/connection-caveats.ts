@@ -3,6 +3,8 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { formatResync } from '../../../model/status/resync.ts';
 
 const CAUSE = 'because IPVS does not sync the NAT state';
 
@@ -19,6 +21,16 @@ export function listConnectionCaveats({ services, realservers }: Config, vips: R
       ? []
       : [`masqueraded connections of ${masqueraded.join(', ')} do not survive the failover, ${CAUSE}`]),
   ];
+}
+
+/** lvsctl counts only TCP connections, so nothing else shows what a director lacks after an unsuccessful resync. */
+export function listResyncCaveats(state: AgentState | null | undefined): string[] {
+  return (state?.resync ?? [])
+    .filter((resync) => resync.state === 'failed' || resync.state === 'incomplete')
+    .map((resync) => {
+      const cause = resync.problem === null ? '' : `: ${resync.problem}`;
+      return `${state?.director} may not know all idle connections, UDP flows and persistent clients (${formatResync(resync)})${cause}`;
+    });
 }
 
 function findServiceCaveat(service: ServiceConfig): string | undefined {

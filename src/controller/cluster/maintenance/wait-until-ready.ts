@@ -2,6 +2,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { awaitResync } from '../failover/await-resync.ts';
+import { listResyncCaveats } from '../failover/connection-caveats.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import type { DirectorConnections } from './director-connections.ts';
@@ -23,7 +24,7 @@ export interface ReadinessOptions {
   readonly verifier: MaintenanceVerifier;
   /** The time limit of each wait, or null for the defaults. */
   readonly timeoutMs: number | null;
-  readonly reporter: { doing(host: string, what: string): void };
+  readonly reporter: { doing(host: string, what: string): void; warn(message: string): void };
   readonly signal: AbortSignal;
   readonly time: PollClock;
 }
@@ -68,12 +69,14 @@ export async function waitUntilReady(run: ReadinessOptions, host: MaintainedHost
 }
 
 /** Until the resync ends, a failure of the MASTER would lose idle connections. */
-function waitForResync(run: ReadinessOptions, director: string): Promise<string | null> {
+async function waitForResync(run: ReadinessOptions, director: string): Promise<string | null> {
   const { connections, time, signal } = run;
   // The agent ends a resync at its limit, which it counts from an earlier moment.
   const timeoutMs = run.timeoutMs ?? RESYNC_LIMIT_MS;
   const readState = async () => (await connections.views()).find((view) => view.director === director)?.state ?? null;
-  return runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
+  const progress = await runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
     awaitResync({ time, signal, timeoutMs, readState, doing: (what) => doing(director, what) }),
   );
+  if (progress === null) for (const caveat of listResyncCaveats(await readState())) run.reporter.warn(caveat);
+  return progress;
 }

@@ -8,6 +8,10 @@ import type { HostFacts } from '../../../../../src/controller/host/facts/host-fa
 import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
 import { parseFirewallRecords } from '../../../../../src/controller/host/facts/parse-applied-settings.ts';
 import { listAcceptRules } from '../../../../../src/controller/host/operations/firewall/accept-rules.ts';
+import {
+  listFirewallProblems,
+  listFirewallWarnings,
+} from '../../../../../src/controller/host/operations/firewall/messages.ts';
 import { firewallOperation } from '../../../../../src/controller/host/operations/firewall/operation.ts';
 import { managedFilesOperation } from '../../../../../src/controller/host/operations/managed-files.ts';
 import { checkPreconditions } from '../../../../../src/controller/host/operations/preconditions.ts';
@@ -45,6 +49,14 @@ function planFirewall(desired: DesiredHost, facts: HostFacts): { changes: string
   };
 }
 
+it('only warns if a firewall blocks nothing but the resync', () => {
+  const open = ['-p 112', '-p icmp', '-p tcp -m tcp --dport 80', '-s 10.77.1.12/32 -p udp -m udp --dport 8848'];
+  const facts = freshFacts({ firewall: firewallWith(...open.map((rule) => `-A INPUT ${rule} -j ACCEPT`)) });
+  const checked = { ...lb1, opens: false };
+  expect(listFirewallProblems(checked, facts)).toEqual([]);
+  expect(listFirewallWarnings(checked, facts)).toEqual([expect.stringMatching(/8112.*8848.*does not learn the idle/)]);
+});
+
 describe('firewall: manage', () => {
   const closed = freshFacts({ firewall: firewallWith() });
 
@@ -54,6 +66,8 @@ describe('firewall: manage', () => {
         '+ firewall iptables INPUT: -s 10.77.1.12 -p 112 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -p tcp --dport 80 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -s 10.77.1.12 -p udp --dport 8848 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -s 10.77.1.12 -p tcp --dport 8112 -j ACCEPT (currently blocked)',
+        '+ firewall iptables INPUT: -s 10.77.1.11 -p udp --dport 8848 -j ACCEPT (currently blocked)',
         '+ firewall iptables INPUT: -p icmp --icmp-type 3 -j ACCEPT (currently blocked)',
         '+ lvs-firewall.service enabled (would not start at boot)',
       ],
