@@ -170,7 +170,7 @@ export class Components {
     });
   }
 
-  #createResync({ clock, journal, connectionTable }: ComponentsOptions): ResyncManager {
+  #createResync({ clock, journal, connectionTable, ipvs }: ComponentsOptions): ResyncManager {
     return new ResyncManager({
       clock,
       journal,
@@ -180,6 +180,7 @@ export class Components {
       reports: () => this.vrrpClient.instances,
       relayedVips: () => this.handOvers.relayedVips,
       table: () => this.ipvsController.view.entries,
+      readTimeouts: () => ipvs.timeouts(),
       canLoad: () =>
         this.ipvsController.sync?.hears === true &&
         (this.vrrpClient.report !== undefined || this.activeConfig.stored?.config.instances.length === 0),

@@ -184,13 +184,11 @@ describe('a director that returns', () => {
     const countLost = await openIdleConnections(lab());
     await reboot(lab(), 'lb1');
     await waitUntilReady(lab(), 'lb1', 'MASTER');
-    const [{ at, message }] = (
-      await sh(lab(), 'lb1', 'grep resync_completed /var/lib/lvs-agent/events.jsonl | tail -1')
-    )
-      .split('\n')
-      .map((line) => JSON.parse(line));
-    console.log(message);
-    expect((await readState(lab(), 'lb1')).vrrp.instances[0].since).toBeGreaterThan(at);
+    const { resync, vrrp } = await readState(lab(), 'lb1');
+    const [{ copied, startedAt, durationMs }] = resync;
+    console.log(`${copied} entries in ${durationMs} ms`);
+    expect(copied).toBeGreaterThan(60_000);
+    expect(vrrp.instances[0].since).toBeGreaterThan(startedAt + durationMs);
     await powerOff(lab(), 'lb2');
     expect(await countLost()).toEqual(NONE_LOST);
   });
@@ -211,9 +209,9 @@ describe('the resync', () => {
     await requests.stop();
     const resync = await readResync();
     console.log(JSON.stringify(resync));
-    expect(resync.passes).toBeGreaterThan(1);
+    expect(resync.passes).toBeGreaterThan(2);
     expect(resync.copied).toBeGreaterThan(40_000);
-    // A few requests stay established on the MASTER too, because the busy lab loses their last packet.
+    // A few requests can stay established on the MASTER too, because the busy lab loses their last packet.
     const countSurplus = async () => (await countActive(lab(), 'lb2')) - (await countActive(lab(), 'lb1'));
     await expect.poll(countSurplus, WAIT).toBe(0);
     // The listing skips lines while the closed entries expire.
@@ -239,7 +237,7 @@ describe('the resync', () => {
     const readStatus = async () => (await lvsctl(lab(), ['status', situationPath('resync/dr-and-nat')])).stdout;
     await restart();
     await expect.poll(readStatus, WAIT).toMatch(/! lb2: cannot copy the connection table of lb1.*TCP port 8112/);
-    expect(await run('apply', '--yes')).toMatch(/blocks .*8112.*does not learn the idle connections/);
+    expect(await run('apply', '--yes')).toMatch(/does not learn the idle connections.*block tcp port 8112/s);
 
     await sh(lab(), 'lb1', 'iptables-legacy -A INPUT -p tcp --dport 8112 -j ACCEPT');
     await restart();

@@ -313,10 +313,11 @@ describe('the link to the VRRP process', () => {
     expect(servers.every(({ requests }) => requests > 0)).toBe(true);
     await vrrp.close();
     const next = await agent.startVrrp();
-    await eventually(() => next.received.map(({ type }) => type).slice(0, 4)).toEqual([
+    await eventually(() => next.received.map(({ type }) => type).slice(0, 5)).toEqual([
       'config',
       'tracking',
       'holds',
+      'restraints',
       'ready',
     ]);
   });

@@ -22,6 +22,7 @@ const GRACE_INTERVALS = 3;
 export interface IsolationInputs {
   readonly nowMs: number;
   readonly reports: readonly InstanceReport[];
+  /** Empty if this director has no peer sync key. */
   readonly peers: readonly Peer[];
   readonly table: readonly ServiceEntry[];
   readonly hasNeighbours: HasNeighbours;
@@ -34,6 +35,7 @@ interface Group {
   /** The addresses and marks of its IPVS services. */
   readonly serviceIds: readonly (string | number)[];
   readonly hasForeignPeers: boolean;
+  readonly preempts: boolean;
   readonly graceMs: number;
   progress?: Progress;
 }
@@ -69,7 +71,9 @@ export class IsolationTracker {
     const observation = observe(inputs);
     return this.#groups.flatMap((group) => {
       const reports = group.names.flatMap((name) => observation.reports.get(name) ?? []);
-      if (reports.length === 0) return [];
+      // A BACKUP that cannot report itself would preempt the low priority, only to be preempted in turn.
+      const wouldFlap = group.preempts && (group.hasForeignPeers || inputs.peers.length === 0);
+      if (reports.length === 0 || wouldFlap) return [];
       group.progress = advance(group, reports, observation);
       return group.progress.isProven ? [] : group.names;
     });
@@ -137,6 +141,7 @@ function listGroups({ instances, syncGroups, services }: Config): Group[] {
     routerIds: members.flatMap(listInstanceIds),
     serviceIds: [...new Set([...members.flatMap(listServiceIds), ...anyVip])],
     hasForeignPeers: members.some(({ foreignPeers }) => foreignPeers.length > 0),
+    preempts: members.some(({ preempt }) => preempt),
     graceMs: GRACE_INTERVALS * Math.max(...members.map(({ advertIntervalMs }) => advertIntervalMs)),
   }));
 }

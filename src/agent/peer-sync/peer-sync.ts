@@ -220,9 +220,9 @@ export class PeerSync {
     return this.#receiver.peers.some(({ lastMessage }) => lastMessage?.isBusy);
   }
 
-  /** The peers with their last messages. */
+  /** The peers with their last messages. Empty without a key, because none could be heard. */
   get contacts(): readonly Peer[] {
-    return this.#receiver.peers;
+    return this.#transport.hasKey ? this.#receiver.peers : [];
   }
 
   /** The cluster's shared keys, newest first. */

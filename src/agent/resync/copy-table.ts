@@ -38,7 +38,7 @@ export interface CopyOptions extends ConnectionTableAccess {
 export async function copyTable(options: CopyOptions): Promise<void> {
   const { channel, endpoint, hasStarted, openLoader, onProgress } = options;
   channel.send({ type: 'open', hasStarted });
-  const { entries, size } = await channel.receive(offerSchema);
+  const { entries, size, timeouts } = await channel.receive(offerSchema);
   let closes: RecentCloses | undefined;
   const loader = await openLoader(endpoint, (message) => closes?.observe(decodeSyncMessage(endpoint.id, message)));
   try {
@@ -48,7 +48,9 @@ export async function copyTable(options: CopyOptions): Promise<void> {
     if (entries === 'none') return;
     const known = entries === 'older' ? await listOwnKeys(options) : new KeySet();
     closes = new RecentCloses();
-    await new TableCopy(options, loader, known, closes).run(size);
+    await new TableCopy(options, { loader, known, closes, resolver: new EntryResolver(options.config, timeouts) }).run(
+      size,
+    );
     await loader.confirm();
   } finally {
     loader.close();
@@ -64,24 +66,26 @@ async function listOwnKeys({ listPages, signal }: CopyOptions): Promise<KeySet> 
   return keys;
 }
 
+interface CopyParts {
+  readonly loader: SyncLoader;
+  /** The entries that are not to be loaded, or not again. */
+  readonly known: KeySet;
+  readonly closes: RecentCloses;
+  readonly resolver: EntryResolver;
+}
+
 class TableCopy {
   readonly #options: CopyOptions;
-  readonly #loader: SyncLoader;
-  readonly #known: KeySet;
-  readonly #closes: RecentCloses;
-  readonly #resolver: EntryResolver;
+  readonly #parts: CopyParts;
   readonly #startMs: number;
   #copied = 0;
   #unknown = 0;
   /** Whether this pass has found an entry that the earlier ones should have had. */
   #hasFoundMissed = false;
 
-  constructor(options: CopyOptions, loader: SyncLoader, known: KeySet, closes: RecentCloses) {
+  constructor(options: CopyOptions, parts: CopyParts) {
     this.#options = options;
-    this.#loader = loader;
-    this.#known = known;
-    this.#closes = closes;
-    this.#resolver = new EntryResolver(options.config);
+    this.#parts = parts;
     this.#startMs = options.now();
   }
 
@@ -92,7 +96,7 @@ class TableCopy {
       const batch = await channel.receive(batchSchema);
       const entries = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);
       await this.#load(entries);
-      await this.#load(this.#closes.finishBatch(entries));
+      await this.#load(this.#parts.closes.finishBatch(entries));
       this.#copied += entries.length;
       const { listed, end } = batch;
       if (end !== undefined) [passes, size] = [passes + 1, listed];
@@ -104,19 +108,21 @@ class TableCopy {
   }
 
   #selectNew(line: ConnectionLine): SyncEntry | undefined {
-    if (!this.#known.add(getConnectionKey(line))) return undefined;
-    const resolved = this.#resolver.resolve(line);
+    if (!this.#parts.known.add(getConnectionKey(line))) return undefined;
+    const resolved = this.#parts.resolver.resolve(line);
     if (resolved === 'unknown') this.#unknown++;
     if (typeof resolved === 'string') return undefined;
-    // An entry with a packet since the start may be new, and connection sync copies it anyway. `idleSeconds` is rounded up.
-    if ((resolved.idleSeconds - 1) * 1000 > this.#options.now() - this.#startMs) this.#hasFoundMissed = true;
-    return resolved.entry;
+    // An entry with a packet since the start may be new, and connection sync copies it anyway.
+    const { idleSeconds, entry } = resolved;
+    const isRecent = idleSeconds >= 0 && idleSeconds <= Math.ceil((this.#options.now() - this.#startMs) / 1000);
+    if (!isRecent) this.#hasFoundMissed = true;
+    return entry;
   }
 
   async #load(entries: readonly SyncEntry[]): Promise<void> {
     const messages = encodeSyncMessages(this.#options.endpoint.id, entries);
     for (let sent = 0; sent < messages.length; sent += MESSAGES_AT_ONCE)
-      await this.#loader.load(messages.slice(sent, sent + MESSAGES_AT_ONCE));
+      await this.#parts.loader.load(messages.slice(sent, sent + MESSAGES_AT_ONCE));
   }
 }
 

@@ -10,6 +10,7 @@ import { PROBE_PORTS } from '../../model/config/via-vip-probes.ts';
 import type { Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { OPEN_STATES, SYNC_FLAGS, type SyncEntry } from '../wire/ipvs-sync.ts';
+import type { Offer } from './messages.ts';
 import { getTemplateMark, isTemplate } from './offered-entries.ts';
 
 /** An older kernel shows a timer that is overdue as a huge number. */
@@ -17,7 +18,7 @@ const MAX_EXPIRY_SECONDS = 2 ** 25;
 
 export interface ResolvedEntry {
   readonly entry: SyncEntry;
-  /** The time since the entry's last packet. */
+  /** The time since the entry's last packet. Negative if the entry still has an earlier, longer timeout. */
   readonly idleSeconds: number;
 }
 
@@ -27,7 +28,7 @@ interface ServiceListener {
 }
 
 export class EntryResolver {
-  readonly #config: Config;
+  readonly #timeouts: Offer['timeouts'];
   readonly #directors: ReadonlySet<string>;
   readonly #byPort = new Map<string, ServiceConfig>();
   readonly #byAddress: ReadonlyMap<string, readonly ServiceListener[]>;
@@ -35,12 +36,12 @@ export class EntryResolver {
   /** The services whose packets another program marks, by the address of each realserver. */
   readonly #byRealserver: ReadonlyMap<string, readonly { service: ServiceConfig; port: number | null }[]>;
 
-  constructor(config: Config) {
+  constructor(config: Config, timeouts: Offer['timeouts']) {
     const { services, directors } = config;
     const listeners = services.flatMap((service) => service.listen.map((listener) => ({ service, listener })));
     const toKey = ({ listener }: ServiceListener): string =>
       `${listener.protocol} ${toKernelAddress(listener.address)}`;
-    this.#config = config;
+    this.#timeouts = timeouts;
     this.#directors = new Set(directors.flatMap(({ dips }) => dips.map(({ address }) => toKernelAddress(address))));
     for (const own of listeners) this.#byPort.set(`${toKey(own)} ${own.listener.port}`, own.service);
     this.#byAddress = Map.groupBy(listeners, toKey);
@@ -96,14 +97,11 @@ export class EntryResolver {
     const flags = protocol === 'udp' ? SYNC_FLAGS.inactive : 0;
     // The kernel rounds the remaining time down. The next packet restores the whole timeout.
     const entry = toSyncEntry(line, service, { flags, state, timeoutSeconds: expiresInSeconds + 1 });
-    return { entry, idleSeconds: getIdleTimeoutMs(this.#config, protocol) / 1000 - expiresInSeconds };
+    const { tcpMs, udpMs } = this.#timeouts;
+    // SCTP has the default timeout of TCP, and no setting.
+    const timeoutMs = { tcp: tcpMs, udp: udpMs }[protocol] ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs;
+    return { entry, idleSeconds: timeoutMs / 1000 - expiresInSeconds };
   }
-}
-
-export function getIdleTimeoutMs({ ipvs: { timeoutsMs } }: Config, protocol: string): number {
-  if (protocol === 'udp') return timeoutsMs.udp ?? KERNEL_DEFAULT_TIMEOUTS.udpMs;
-  // SCTP has the same default as TCP, and no setting.
-  return (protocol === 'tcp' ? timeoutsMs.tcp : null) ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs;
 }
 
 /** A template keeps the timeout that it was created with, so it gets the whole one and not the remaining time. */

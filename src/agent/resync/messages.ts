@@ -27,6 +27,8 @@ export const offerSchema = z.object({
   entries: z.literal(['none', 'current', 'older']),
   /** The number of lines in the table, according to its counters. */
   size: count,
+  /** The timeouts in the peer's kernel, which can differ from the topology. */
+  timeouts: z.object({ tcpMs: count, udpMs: count }),
 });
 export type Offer = Infer<typeof offerSchema>;
 

@@ -3,6 +3,7 @@
  * only when it has traffic, so a director that has been away would never learn the idle ones.
  */
 import type { Address } from '../../model/address.ts';
+import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
 import { canRelayConnections } from '../../model/config/listeners.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../model/config/peer-sync-settings.ts';
 import type { ResyncState } from '../../model/status/agent-state.ts';
@@ -14,10 +15,9 @@ import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
+import type { IpvsTimeouts, ServiceEntry } from '../wire/ipvs.ts';
 import { type Channel, ChannelListener, connectChannel } from './channel.ts';
 import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
-import { getIdleTimeoutMs } from './entry-resolver.ts';
 import { selectEntries } from './offered-entries.ts';
 import { type Attempt, formatFailure, PeerResync } from './peer-resync.ts';
 import { countEntries, serveTable } from './serve-table.ts';
@@ -35,6 +35,7 @@ export interface ResyncManagerOptions {
   readonly relayedVips: () => readonly string[];
   /** The IPVS table at the last reconciliation. */
   readonly table: () => readonly ServiceEntry[];
+  readonly readTimeouts: () => Promise<IpvsTimeouts>;
   /** Whether the receiving sync daemon runs, and the VRRP roles are known. */
   readonly canLoad: () => boolean;
   /** Called when a resync has ended. */
@@ -80,10 +81,9 @@ export class ResyncManager {
 
   /** Starts the resyncs that are due. Call this at every peer sync message, and about once a second. */
   update(): void {
-    const { clock, journal, keys, canLoad, onChange } = this.#options;
-    const setup = keys().length === 0 ? null : this.#setup;
-    const peers = setup === null ? [] : this.#options.peers();
-    this.#listener.bind(peers.length === 0 ? undefined : setup?.address);
+    const { clock, journal, canLoad, onChange } = this.#options;
+    const peers = this.#setup === null ? [] : this.#options.peers();
+    this.#listener.bind(peers.length === 0 ? undefined : this.#setup?.address);
     const before = this.#resyncs;
     this.#resyncs = new Map();
     for (const peer of peers) {
@@ -159,10 +159,10 @@ export class ResyncManager {
     if (state !== 'incomplete' || this.#setup === null) return undefined;
     const { config } = this.#setup;
     // After the longest timeout, the missing entries have expired or been synced.
-    const timeoutsMs = [getIdleTimeoutMs(config, 'tcp'), getIdleTimeoutMs(config, 'udp')];
+    const { tcp, udp } = config.ipvs.timeoutsMs;
     const longestMs = config.services.reduce(
       (ms, { persistence }) => Math.max(ms, persistence?.timeoutMs ?? 0),
-      Math.max(...timeoutsMs),
+      Math.max(tcp ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs, udp ?? KERNEL_DEFAULT_TIMEOUTS.udpMs),
     );
     if (this.#options.clock.wall() - (startedAt ?? 0) >= longestMs) return undefined;
     return `${formatResync(resync)}; after ${RESYNC_LIMIT_MS / 60_000} minutes it has stopped, so a failover can lose idle connections; Linux 6.14 or later on ${director} lists a large table much faster`;
@@ -184,7 +184,7 @@ export class ResyncManager {
   }
 
   async #serve(channel: Channel, source: Address): Promise<void> {
-    const { clock, connectionTable, table, peers, reports, relayedVips } = this.#options;
+    const { clock, connectionTable, table, readTimeouts, peers, reports, relayedVips } = this.#options;
     const config = this.#setup?.config;
     this.#served.get(source)?.close();
     this.#served.set(source, channel);
@@ -196,7 +196,9 @@ export class ResyncManager {
     if (config !== undefined) {
       const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
       // The receiver reports a failure, and tries again.
-      await serveTable(channel, { ...connectionTable, table, select, now: () => clock.now() }).catch(() => {});
+      await serveTable(channel, { ...connectionTable, table, readTimeouts, select, now: () => clock.now() }).catch(
+        () => {},
+      );
     }
     channel.close();
     if (this.#served.get(source) === channel) this.#served.delete(source);

@@ -15,14 +15,17 @@ export interface TableSource {
   readonly select: (hasStarted: boolean) => Selection;
   /** The IPVS table at the last reconciliation. */
   readonly table: () => readonly ServiceEntry[];
+  readonly readTimeouts: () => Promise<Offer['timeouts']>;
   readonly now: () => number;
 }
 
 /** @throws Error when the channel closes, which is also the normal end */
 export async function serveTable(channel: Channel, source: TableSource): Promise<void> {
   const { hasStarted } = await channel.receive(openSchema);
+  const { tcpMs, udpMs } = await source.readTimeouts();
   const selection = source.select(hasStarted);
-  channel.send({ type: 'offer', entries: selection.entries, size: countEntries(source.table()) } satisfies Offer);
+  const size = countEntries(source.table());
+  channel.send({ type: 'offer', entries: selection.entries, size, timeouts: { tcpMs, udpMs } } satisfies Offer);
   // The receiver may first have to list its own table.
   await channel.receive(nextSchema, RESYNC_LIMIT_MS);
   for (;;)

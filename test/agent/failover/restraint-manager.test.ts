@@ -66,6 +66,10 @@ describe('an instance is unproven', () => {
     expect(run(3, { hasNeighbours: true })).toEqual([]);
   });
 
+  it('never if it preempts and has an unmanaged peer, which would take the role for a moment', () => {
+    expect(createDirector({ instance: ', peers: [10.77.1.13], preempt: true' })(10, MASTER)).toEqual([]);
+  });
+
   it('together with its sync group', () => {
     const group =
       '  inside: { vrid: 52, vips: [10.77.1.2], prefer: [lb1, lb2] }\nsync_groups: { both: [public, inside] }\n';

@@ -6,7 +6,7 @@ import { selectEntries } from '../../../src/agent/resync/offered-entries.ts';
 import { decodeSyncMessage, encodeSyncMessages } from '../../../src/agent/wire/ipvs-sync.ts';
 import { parseConnectionLine } from '../../../src/model/ipvs-connection.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
-import { config, tableLine } from './fixtures.ts';
+import { config, TIMEOUTS, tableLine } from './fixtures.ts';
 
 const parse = (more) => parseConnectionLine(tableLine(more));
 const TEMPLATE = { client: ['10.9.0.1', 0], state: 'ASSURED', expires: 3 };
@@ -14,7 +14,7 @@ const IPV6 = { client: ['fd09::1', 40_000], virtual: ['fd77:1::100', 80], destin
 const MARK_TEMPLATE = { ...TEMPLATE, protocol: 'IP', virtual: ['0.0.0.7', 0], destination: ['10.77.1.21', 0] };
 
 describe('the receiver', () => {
-  const resolve = (more) => new EntryResolver(config).resolve(parse(more));
+  const resolve = (more) => new EntryResolver(config, TIMEOUTS).resolve(parse(more));
 
   it.each([
     ['a connection', {}, { flags: 0x83, state: 1, mark: 0, timeoutSeconds: 601 }],
@@ -83,7 +83,9 @@ it('a set of keys tells 100,000 similar keys apart', () => {
 });
 
 it('a sync message yields nothing beyond its last whole entry, or for another sync ID', () => {
-  const entries = [1, 2].map((port) => new EntryResolver(config).resolve(parse({ client: ['10.9.0.1', port] })).entry);
+  const entries = [1, 2].map(
+    (port) => new EntryResolver(config, TIMEOUTS).resolve(parse({ client: ['10.9.0.1', port] })).entry,
+  );
   const [message] = encodeSyncMessages(51, entries);
   for (let length = 0; length < message.length; length++)
     expect(decodeSyncMessage(51, message.subarray(0, length))).toEqual(entries.slice(0, length < 44 ? 0 : 1));

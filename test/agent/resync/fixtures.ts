@@ -19,6 +19,7 @@ services:
   range: { listen: 10.77.1.101:5000-5099, fwmark: 7, mode: dr, persistence: 1m, checks: [{ tcp: 80 }] }
   web6: { listen: "[fd77:1::100]:80", fwmark: 65544, mode: dr, realservers: [web1], persistence: 1m, checks: [{ tcp: 80 }] }
 `;
+export const TIMEOUTS = { tcpMs: 900_000, udpMs: 300_000 };
 export const { config } = storedConfig(TOPOLOGY);
 
 const toKernel = ([address, port]) => `${toKernelAddress(address)} ${port.toString(16).toUpperCase().padStart(4, '0')}`;

@@ -12,7 +12,7 @@ import { formatResync, RESYNC_LIMIT_MS } from '../../../src/model/status/resync.
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeConnectionTable } from '../kernel/fakes/fake-connection-table.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
-import { idleLines, TOPOLOGY, tableLine } from './fixtures.ts';
+import { idleLines, TIMEOUTS, TOPOLOGY, tableLine } from './fixtures.ts';
 
 const [KEY, OTHER_KEY] = [Buffer.alloc(32, 7), Buffer.alloc(32, 8)];
 const WAIT = { timeout: 10_000, interval: 10 };
@@ -59,6 +59,7 @@ function createCluster({ top = '' } = {}) {
       reports: () => own.reports,
       relayedVips: () => [],
       table: () => own.counters?.() ?? [],
+      readTimeouts: async () => TIMEOUTS,
       canLoad: () => true,
       onChange: () => {},
     });
@@ -111,6 +112,21 @@ describe('a resync', () => {
     start(lb1, lb2);
     expect(await waitFor('complete')).toMatchObject({ passes: 2, copied: 300 });
     expect(listPorts(lb2)).toEqual(toPorts(300));
+  });
+
+  it.each([
+    ['is idle', 600, 3],
+    ['has an earlier, longer timeout', 1_800, 3],
+    ['has just had a packet', 899, 2],
+  ])('repeats the listing only as needed if it finds an entry that %s', async (_name, expires, passes) => {
+    const { lb1, start, waitFor, lb2 } = createCluster();
+    lb1.table.lines = [tableLine()];
+    const listings = [[tableLine(), ...idleLines(1, { expires })]];
+    lb1.table.afterPage = () => {
+      lb1.table.lines = listings.shift() ?? lb1.table.lines;
+    };
+    start(lb1, lb2);
+    expect(await waitFor('complete')).toMatchObject({ passes, copied: 2 });
   });
 
   it('does not revive a connection that closes between the listing and the loading', async () => {
@@ -218,7 +234,7 @@ describe('the channel', () => {
     const { lb1, lb2, start, waitFor } = createCluster();
     const answer = async (channel) => {
       await channel.receive(openSchema);
-      channel.send({ type: 'offer', entries: 'current', size: 2 });
+      channel.send({ type: 'offer', entries: 'current', size: 2, timeouts: TIMEOUTS });
       await channel.receive(nextSchema);
       channel.send(batch);
     };

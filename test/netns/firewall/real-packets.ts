@@ -36,6 +36,7 @@ export const [SHARING_LB1] = buildDesiredHosts(
 const CLIENT = { 4: '198.51.100.7', 6: '2001:db8::7' };
 const PROTOCOL_NUMBERS = { icmp: 1, tcp: 6, udp: 17, icmpv6: 58, vrrp: 112 };
 const [FIN, SYN, ACK] = [1, 2, 16];
+const OWN_ADDRESS = '10.77.1.11';
 const CLIENT_PORT = 40_000;
 
 /**
@@ -95,7 +96,9 @@ function listPayloads(traffic, from, to) {
   if (protocol === 'vrrp') return [Buffer.alloc(12, 0x31)];
   if (protocol === 'icmpv6') return [Buffer.from([port, 0, 0, 0, 0, 0, 0, 0, ...addressToBytes(to)])];
   const ports = forwarded ? [port, CLIENT_PORT] : [CLIENT_PORT, port];
-  const stages = protocol === 'udp' ? [0] : [forwarded ? SYN | ACK : SYN, ACK, FIN | ACK];
+  // conntrack sees both directions of other TCP traffic, so only its first packet can be tested alone.
+  const isWhole = !traffic.halfSeen && !forwarded;
+  const stages = protocol === 'udp' ? [0] : isWhole ? [SYN] : [forwarded ? SYN | ACK : SYN, ACK, FIN | ACK];
   return stages.map((flags) => buildSegment({ protocol, from, to, ports, flags }));
 }
 
@@ -109,12 +112,16 @@ function listPackets(traffic) {
 
 function buildSendCommand({ traffic: { family, protocol, forwarded }, from, to, payload }, index: number) {
   const tos = (index + 1) << 2;
+  // The director's own multicast has TTL 0, and returns to it on the sync interface.
+  const isOwn = from === OWN_ADDRESS;
+  const ttl = isOwn ? `0,ip-multicast-if=${from}` : 255;
   const address =
     family === 4
-      ? `IP4-SENDTO:${to}:${PROTOCOL_NUMBERS[protocol]},bind=${from},tos=${tos},ttl=255,ip-multicast-ttl=255`
+      ? `IP4-SENDTO:${to}:${PROTOCOL_NUMBERS[protocol]},bind=${from},tos=${tos},ttl=255,ip-multicast-ttl=${ttl}`
       : `IP6-SENDTO:[${to}]:${PROTOCOL_NUMBERS[protocol]},bind=[${from}],ipv6-tclass=${tos},ipv6-unicast-hops=255`;
   const bytes = [...payload].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
-  return `printf '${bytes}' | nsenter --net=/run/netns/${forwarded ? 'back' : 'front'} socat -u - '${address}'`;
+  const sender = isOwn ? '' : `nsenter --net=/run/netns/${forwarded ? 'back' : 'front'} `;
+  return `printf '${bytes}' | ${sender}socat -u - '${address}'`;
 }
 
 /** Returns the traffic of which at least one packet was dropped. A veth pair delivers a packet before `send` returns. */
