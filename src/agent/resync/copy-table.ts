@@ -45,12 +45,12 @@ export async function copyTable(options: CopyOptions): Promise<void> {
     // Tests the firewall even if there is nothing to copy today.
     await loader.load([encodeEmptyMessage(endpoint.id)]);
     onProgress({ passes: 0, listed: 0, size: entries === 'none' ? 0 : size, copied: 0, unknown: 0 });
-    if (entries === 'none') return;
+    // A peer that was cut off often has no entries, and this director's own table may take minutes to list.
+    if (entries === 'none' || (entries === 'older' && size === 0)) return;
     const known = entries === 'older' ? await listOwnKeys(options) : new KeySet();
     closes = new RecentCloses();
-    await new TableCopy(options, { loader, known, closes, resolver: new EntryResolver(options.config, timeouts) }).run(
-      size,
-    );
+    const resolver = new EntryResolver(options.config, timeouts);
+    await new TableCopy(options, { loader, known, closes, resolver }).run(size);
     await loader.confirm();
   } finally {
     loader.close();

@@ -147,6 +147,9 @@ describe('a resync', () => {
     const { lb1, lb2, start, waitFor } = createCluster();
     [lb1.reports, lb2.reports] = [lb2.reports.map((report) => ({ ...report, lameDuckUntil: 1 })), lb1.reports];
     lb1.table.lines = idleLines(5, { origin: 'LOCAL' });
+    lb1.counters = () => [
+      { service: { id: {} }, stats: {}, destinations: [{ active: 5, inactive: 0, persistent: 0 }] },
+    ];
     lb2.table.lines = idleLines(3, { state: 'FIN_WAIT' });
     start(lb1, lb2);
     await waitFor('complete');
