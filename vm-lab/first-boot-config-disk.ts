@@ -60,7 +60,7 @@ hostname ${machine}
 `;
   if (backend === 'qemu') return `${identity}${RESTORE_LABELS}`;
   const renames = NETWORKS.map((network, index) => `link set vec${index} name ${getInterfaceName(network)}`);
-  return `${identity}modprobe ipv6
+  return `${identity}[ -e /proc/net/if_inet6 ] || modprobe ipv6
 ip -batch - <<END
 ${renames.join('\n')}
 END
