@@ -204,8 +204,10 @@ describe('the resync', () => {
     await expect.poll(() => fillTables(lab(), 0, 40_000).then(() => countActive(lab(), 'lb1')), WAIT).toBe(40_000);
     // The requests stay open for a while, so that the listing sees many of them.
     const requests = startRequests(lab(), `${URLS.dr}slow`, { intervalMs: 10, timeoutMs: 150, freshSource: true });
+    onTestFinished(() => requests.stop());
     await reboot(lab(), 'lb2');
-    await waitUntilReady(lab(), 'lb2');
+    // Under this load, each of about five listings takes half a minute.
+    await waitUntilReady(lab(), 'lb2', 'BACKUP', 360_000);
     await requests.stop();
     const resync = await readResync();
     console.log(JSON.stringify(resync));

@@ -36,7 +36,7 @@ export async function readState(lab, director) {
 }
 
 /** Waits until the director has this role, could serve, and has copied its peer's table. */
-export function waitUntilReady(lab, director, role = 'BACKUP') {
+export function waitUntilReady(lab, director, role = 'BACKUP', timeoutMs = 120_000) {
   const summarize = async () => {
     const { vrrp, resync, checks } = (await readState(lab, director)) ?? {};
     const isReady =
@@ -45,7 +45,7 @@ export function waitUntilReady(lab, director, role = 'BACKUP') {
       checks.every(({ verdict }) => verdict === 'up');
     return { isReady, resync, roles: vrrp?.instances.map(({ state, cause }) => `${state}: ${cause}`) };
   };
-  return eventually(summarize, ({ isReady }) => isReady === true, 120_000);
+  return eventually(summarize, ({ isReady }) => isReady === true, timeoutMs);
 }
 
 /** Gives both directors established entries for the DR service, through sync messages. */
