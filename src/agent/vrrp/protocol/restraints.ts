@@ -2,8 +2,8 @@
  * Restraints keep a director that has been away from displacing the one that serves the clients (an extension to the
  * RFC). The supervisor sets them. Unlike a hold, a restraint never delays the takeover from a dead MASTER. Does no I/O.
  *
- * - An *unproven* instance may be cut off from the network. If it becomes MASTER because it hears nobody, it advertises
- * a low priority. It still serves, but any other MASTER wins when they meet, whichever program that runs.
+ * - An *unproven* instance may be cut off from the network. If it becomes MASTER because no advertisement arrives, it
+ * advertises a low priority. It still serves, but a MASTER with a normal priority wins the next election.
  * - A *non-preempting* instance accepts a MASTER with a lower priority.
  */
 import type { EventOf, Instance, Restraints, Step } from './instance-state.ts';
