@@ -1,7 +1,7 @@
 /**
  * Finds the unproven VRRP instances: those that may be cut off from a MASTER that serves the clients, for example by a
  * switch port that does not forward yet (vrrp/protocol/restraints.ts). Any of these proves an instance or sync group:
- * - Other agents are heard, and none of them is MASTER.
+ * - Other agents are in contact, and none of them is MASTER.
  * - It is MASTER and forwards packets.
  * - Its interface has neighbours. They may be behind the same blocked uplink, so this counts only if the instance has
  * no services or has unmanaged peers, which could otherwise preempt it.
@@ -12,11 +12,11 @@ import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { HasNeighbours } from '../kernel/neighbours.ts';
-import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
-/** A sign of contact counts after this many advertisement intervals, in which another MASTER would have been heard. */
+/** A sign of contact counts after this many advertisement intervals, in which another MASTER would have advertised. */
 const GRACE_INTERVALS = 3;
 
 export interface IsolationInputs {
@@ -50,7 +50,7 @@ interface Progress {
 /** The inputs, indexed once for all groups. */
 interface Observation extends Pick<IsolationInputs, 'nowMs' | 'hasNeighbours'> {
   readonly reports: ReadonlyMap<string, InstanceReport>;
-  readonly heardPeers: 'all' | 'some' | 'none';
+  readonly peersInContact: 'all' | 'some' | 'none';
   readonly peerMasters: ReadonlySet<string>;
   readonly countPackets: (group: Group) => number;
 }
@@ -82,20 +82,20 @@ export class IsolationTracker {
 
 function advance(group: Group, reports: readonly InstanceReport[], observation: Observation): Progress {
   const { progress, routerIds, hasForeignPeers, graceMs } = group;
-  const { nowMs, heardPeers, peerMasters, countPackets } = observation;
+  const { nowMs, peersInContact, peerMasters, countPackets } = observation;
   const isMaster = reports.some(({ state }) => state === 'MASTER');
   if (isMaster && progress?.isProven && progress.packetsBefore !== null) return progress;
   // What an agent finds when it starts has not just begun.
   const before = progress ?? { contactSinceMs: nowMs - graceMs, packetsBefore: 0 };
   const packets = isMaster ? countPackets(group) : 0;
   const packetsBefore = before.packetsBefore ?? packets;
-  const isUnclaimed = heardPeers !== 'none' && !hasForeignPeers && !routerIds.some((id) => peerMasters.has(id));
+  const isUnclaimed = peersInContact !== 'none' && !hasForeignPeers && !routerIds.some((id) => peerMasters.has(id));
   const hasContact = isUnclaimed || packets > packetsBefore || isProvenByLinks(group, reports, observation);
   const sinceMs = before.contactSinceMs ?? nowMs;
   return {
     contactSinceMs: hasContact ? sinceMs : null,
     packetsBefore: isMaster ? packetsBefore : null,
-    isProven: (isUnclaimed && heardPeers === 'all') || (hasContact && nowMs - sinceMs >= graceMs),
+    isProven: (isUnclaimed && peersInContact === 'all') || (hasContact && nowMs - sinceMs >= graceMs),
   };
 }
 
@@ -105,14 +105,14 @@ function isProvenByLinks(group: Group, reports: readonly InstanceReport[], { has
 }
 
 function observe({ nowMs, reports, peers, table, hasNeighbours }: IsolationInputs): Observation {
-  const heard = peers.filter((peer) => isInContact(peer, nowMs));
+  const inContact = peers.filter((peer) => isInContact(peer, nowMs)).length;
   const neighbours = new Map<string, boolean>();
   let services: Map<string | number, ServiceEntry[]> | undefined;
   return {
     nowMs,
     reports: new Map(reports.map((report) => [report.name, report])),
-    heardPeers: heard.length === 0 ? 'none' : heard.length < peers.length ? 'some' : 'all',
-    peerMasters: new Set(heard.flatMap(({ lastMessage }) => lastMessage?.masters ?? [])),
+    peersInContact: inContact === 0 ? 'none' : inContact < peers.length ? 'some' : 'all',
+    peerMasters: listPeerMasters(peers, nowMs),
     hasNeighbours: (device) => {
       if (!neighbours.has(device)) neighbours.set(device, hasNeighbours(device));
       return neighbours.get(device) === true;

@@ -18,7 +18,7 @@ export class RestraintManager {
   readonly #isolation = new IsolationTracker();
   /** The instances that preempt because of their configured priority. Others do so only if the MASTER has a failure. */
   #preempting: readonly string[] = [];
-  #hearsMasterSinceMs: number | null = null;
+  #advertsSinceMs: number | null = null;
   #lastSent = '';
 
   constructor(options: RestraintManagerOptions) {
@@ -58,13 +58,13 @@ export class RestraintManager {
 
   /** When contact returns, a MASTER's advertisement can arrive before the peer sync message that starts the resync. */
   #awaitsResync({ nowMs, reports, peers }: IsolationInputs): boolean {
-    const hearsMaster = reports.some(
+    const receivesAdverts = reports.some(
       ({ state, since, lastAdvert }) => state === 'BACKUP' && lastAdvert != null && lastAdvert.at >= since,
     );
-    this.#hearsMasterSinceMs = hearsMaster ? (this.#hearsMasterSinceMs ?? nowMs) : null;
+    this.#advertsSinceMs = receivesAdverts ? (this.#advertsSinceMs ?? nowMs) : null;
     const isResyncing = this.#options.isResyncing();
     if (isResyncing !== false) return isResyncing === true;
-    const isRecent = nowMs - (this.#hearsMasterSinceMs ?? nowMs) < CONTACT_TIMEOUT_MS;
+    const isRecent = nowMs - (this.#advertsSinceMs ?? nowMs) < CONTACT_TIMEOUT_MS;
     return isRecent && !peers.every((peer) => isInContact(peer, nowMs));
   }
 }

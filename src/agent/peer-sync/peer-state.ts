@@ -91,6 +91,11 @@ export function isInContact({ lastMessage }: Peer, nowMs: number): boolean {
   return lastMessage !== null && nowMs - lastMessage.atMs < CONTACT_TIMEOUT_MS;
 }
 
+/** Returns the first VIP of each instance for which a peer that is in contact reports that it is MASTER. */
+export function listPeerMasters(peers: readonly Peer[], nowMs: number): Set<string> {
+  return new Set(peers.flatMap((peer) => (isInContact(peer, nowMs) && peer.lastMessage?.masters) || []));
+}
+
 /** A peer whose release cannot block clients never has different blocks, because it would ignore them. */
 export function hasDifferentBlocks({ lastMessage }: Peer, blockDigest: string): boolean {
   return lastMessage?.blockDigest !== undefined && lastMessage.blockDigest !== blockDigest;

@@ -92,7 +92,7 @@ export class PeerResync {
   }
 
   #findObstacle(): string | null {
-    if (!isInContact(this.#peer, this.#options.clock.now())) return 'its agent is not heard';
+    if (!isInContact(this.#peer, this.#options.clock.now())) return 'no peer sync messages arrive from its agent';
     if (!this.#peer.lastMessage?.offersResync) return 'its agent is older than 0.14.0, or cannot open its TCP port';
     return this.#canLoad ? null : 'the sync daemon or the VRRP process of this director is not running';
   }

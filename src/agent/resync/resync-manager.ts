@@ -12,7 +12,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
-import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { IpvsTimeouts, ServiceEntry } from '../wire/ipvs.ts';
@@ -188,11 +188,11 @@ export class ResyncManager {
     const config = this.#setup?.config;
     this.#served.get(source)?.close();
     this.#served.set(source, channel);
-    const getRoles = () => {
-      const heard = peers().filter((peer) => isInContact(peer, clock.now()));
-      const peerMasters = new Set(heard.flatMap(({ lastMessage }) => lastMessage?.masters ?? []));
-      return { reports: reports(), peerMasters, relayedVips: relayedVips() };
-    };
+    const getRoles = () => ({
+      reports: reports(),
+      peerMasters: listPeerMasters(peers(), clock.now()),
+      relayedVips: relayedVips(),
+    });
     if (config !== undefined) {
       const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
       // The receiver reports a failure, and tries again.

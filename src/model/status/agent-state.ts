@@ -74,7 +74,7 @@ const resyncState = z.object({
   listed: z.number().int(),
   size: z.number().int(),
   copied: z.number().int(),
-  /** The entries that were left out because they belong to no service in this director's configuration. */
+  /** The entries that were left out: those of unknown services, and of tunnels between address families. */
   unknown: z.number().int(),
 });
 

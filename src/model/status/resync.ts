@@ -21,7 +21,7 @@ function describeResult(resync: ResyncState): string {
   if (state === 'unavailable') return `, ${problem}`;
   const counts = [
     `${copied} ${copied === 1 ? 'entry' : 'entries'} copied`,
-    ...(unknown > 0 ? [`${unknown} of unknown services left out`] : []),
+    ...(unknown > 0 ? [`${unknown} left out (unknown service, or tunnel between IPv4 and IPv6)`] : []),
     ...(state === 'complete' ? [`${(durationMs / 1000).toFixed(1)} s`] : describeShare(resync)),
   ];
   return `, ${counts.join(', ')}`;

@@ -47,7 +47,7 @@ describe('an instance is unproven', () => {
     expect(run(0, { report: { state: 'BACKUP' } })).toEqual(UNPROVEN);
   });
 
-  it('while its peer is MASTER, but not if its peer is heard and is not', () => {
+  it('while its peer is MASTER, but not if its peer is in contact and is not', () => {
     const run = createDirector({ peerMasters: [VIP] });
     expect(run(10, MASTER)).toEqual(UNPROVEN);
     expect(run(0, { peerMasters: [] })).toEqual([]);
@@ -93,7 +93,7 @@ describe('preemption', () => {
     expect(createDirector({ ...options, self: 'lb2' })(0, { isResyncing: true })).toEqual([]);
   });
 
-  it('waits 3 s for the agent of a MASTER that has just been heard, but not without connection sync', () => {
+  it('waits 3 s for the agent of a MASTER that has just appeared, but not without connection sync', () => {
     const run = createDirector({ ...options, peerMasters: null, isResyncing: false });
     expect(run(60, MASTER)).toContain(WAITS);
     expect(run(2, { report: { since: 5, lastAdvert: { at: 6 } } })).toContain(WAITS);

@@ -35,15 +35,15 @@ function createCluster({ top = '' } = {}) {
     keys: [KEY],
     table: new FakeConnectionTable(),
     events: [],
-    isHeard: true,
-    heardAtMs: 0,
+    isInContact: true,
+    lastMessageMs: 0,
     reports: ['public', 'six'].map((name) => instanceReport({ name, state })),
   });
   const [lb1, lb2] = [createDirector('lb1', `${subnet}.11`, 'MASTER'), createDirector('lb2', `${subnet}.12`, 'BACKUP')];
   const describePeer = (peer) => {
-    if (peer.isHeard) peer.heardAtMs = clock.now();
+    if (peer.isInContact) peer.lastMessageMs = clock.now();
     const masters = peer.reports[0].state === 'MASTER' ? ['10.77.1.100', 'fd77:1::100'] : [];
-    const lastMessage = { atMs: peer.heardAtMs, masters, offersResync: peer.offers ?? peer.manager.isOffered };
+    const lastMessage = { atMs: peer.lastMessageMs, masters, offersResync: peer.offers ?? peer.manager.isOffered };
     return { director: peer.self, address: peer.address, lastMessage };
   };
   for (const [own, peer] of [
@@ -96,7 +96,9 @@ describe('a resync', () => {
     lb2.table.lines = idleLines(5, { client: ['10.9.0.2', 5] });
     start(lb1, lb2);
     const text = formatResync(await waitFor('complete'));
-    expect(text).toMatch(/^resync from lb1: complete, 2000 entries copied, 1 of unknown services left out, [\d.]+ s$/);
+    expect(text).toMatch(
+      /^resync from lb1: complete, 2000 entries copied, 1 left out \(unknown service.*\), [\d.]+ s$/,
+    );
     expect(listPorts(lb2)).toEqual(toPorts(2_000));
     await expect.poll(() => lb1.manager.states[0].state, WAIT).toBe('complete');
     expect(lb1.table.loaded).toEqual([]);
@@ -181,7 +183,7 @@ describe('a resync', () => {
     lb1.table.afterPage = (at) => at >= 600 && new Promise(() => {});
     start(lb1, lb2);
     await expect.poll(() => formatResync(read()), WAIT).toMatch(/running, 600 entries copied, 25% of the table read/);
-    lb1.isHeard = false;
+    lb1.isInContact = false;
     time.skippedMs += RESYNC_LIMIT_MS;
     for (const expire of time.limits) expire();
     await waitFor('incomplete');

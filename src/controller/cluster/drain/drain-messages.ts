@@ -1,6 +1,6 @@
 /** The texts about a waiting drain that `drain`, `maintain` and the playbook module share. */
 import { formatAge } from '../../../model/status/format-age.ts';
-import { formatConnectionCount } from '../failover/failover.ts';
+import { formatConnectionCount } from '../failover/hand-over-result.ts';
 import { formatNames } from '../verify/path-finding.ts';
 import type { ServiceRule } from './drain-rule.ts';
 

@@ -1,5 +1,5 @@
 /** Waits for a director to copy the connection tables of its peers, and asks it to do so again. */
-import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { AgentState, ResyncState } from '../../../model/status/agent-state.ts';
 import { formatResync, isUnderWay } from '../../../model/status/resync.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { type Poll, pollUntil } from '../poll-clock.ts';
@@ -15,17 +15,14 @@ export interface ResyncWait extends Pick<Poll<unknown>, 'time' | 'signal' | 'tim
   readonly stopping?: () => boolean;
 }
 
-/** @returns the progress of a resync that is still under way when the wait ends, or null */
-export function awaitResync({ readState, doing, stopping, ...poll }: ResyncWait): Promise<string | null> {
+/** @returns the resyncs that are not complete when the wait ends */
+export function awaitResync({ readState, doing, stopping, ...poll }: ResyncWait): Promise<ResyncState[]> {
   return pollUntil({
     ...poll,
     intervalMs: POLL_MS,
-    read: async () => {
-      const resync = (await readState())?.resync?.find(isUnderWay);
-      return resync === undefined ? null : formatResync(resync);
-    },
-    isDone: (progress) => progress === null || stopping?.() === true,
-    onWait: (progress) => doing(`waiting for the ${progress}`),
+    read: async () => (await readState())?.resync?.filter(({ state }) => state !== 'complete') ?? [],
+    isDone: (resyncs) => !resyncs.some(isUnderWay) || stopping?.() === true,
+    onWait: (resyncs) => doing(`waiting for the ${resyncs.filter(isUnderWay).map(formatResync).join('; ')}`),
   });
 }
 

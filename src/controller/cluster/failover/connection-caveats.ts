@@ -3,7 +3,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { ResyncState } from '../../../model/status/agent-state.ts';
 import { formatResync } from '../../../model/status/resync.ts';
 
 const CAUSE = 'because IPVS does not sync the NAT state';
@@ -23,14 +23,10 @@ export function listConnectionCaveats({ services, realservers }: Config, vips: R
   ];
 }
 
-/** lvsctl counts only TCP connections, so nothing else shows what a director lacks after an unsuccessful resync. */
-export function listResyncCaveats(state: AgentState | null | undefined): string[] {
-  return (state?.resync ?? [])
-    .filter((resync) => resync.state === 'failed' || resync.state === 'incomplete')
-    .map((resync) => {
-      const cause = resync.problem === null ? '' : `: ${resync.problem}`;
-      return `${state?.director} may not know all idle connections, UDP flows and persistent clients (${formatResync(resync)})${cause}`;
-    });
+/** lvsctl counts only TCP connections, so nothing else shows what a director lacks if its resync is not complete. */
+export function describeResyncCaveat(director: string, resync: ResyncState): string {
+  const cause = resync.state === 'failed' ? `: ${resync.problem}` : '';
+  return `${director} may not know all idle connections, UDP flows and persistent clients (${formatResync(resync)})${cause}`;
 }
 
 function findServiceCaveat(service: ServiceConfig): string | undefined {

@@ -11,7 +11,7 @@ import type { Endpoint } from '../../host/facts/established-connections.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
 import { batchMoves, formatInstanceNames } from './batch-moves.ts';
-import { listConnectionCaveats, listResyncCaveats } from './connection-caveats.ts';
+import { listConnectionCaveats } from './connection-caveats.ts';
 import type { FailoverMove } from './failover-move.ts';
 import { findTargetObjections } from './target-objections.ts';
 
@@ -181,7 +181,7 @@ function planGroup(
     from,
     to: target,
     others: [...states.keys()].filter((name) => name !== from && name !== target && canBecomeMaster(group, name)),
-    ...classifyListeners(config, group, states.get(target)),
+    ...classifyListeners(config, group),
   };
 }
 
@@ -281,7 +281,6 @@ function findTakeoverBlocker(
 function classifyListeners(
   config: Config,
   group: InstanceGroup,
-  target: AgentState | undefined,
 ): Pick<FailoverMove, 'relayed' | 'translated' | 'caveats'> {
   const vips = new Set(group.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
   const listEndpoints = (isRelayed: boolean): Endpoint[] =>
@@ -290,7 +289,7 @@ function classifyListeners(
       .flatMap(({ listen }) => listen)
       .filter(({ protocol, address }) => protocol === 'tcp' && vips.has(address))
       .map(({ address, port, lastPort }) => ({ address, port, ...(lastPort !== undefined && { lastPort }) }));
-  const caveats = [...listConnectionCaveats(config, vips), ...listResyncCaveats(target)];
+  const caveats = listConnectionCaveats(config, vips);
   return { relayed: listEndpoints(true), translated: listEndpoints(false), ...(caveats.length > 0 && { caveats }) };
 }
 

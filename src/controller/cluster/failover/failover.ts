@@ -3,25 +3,27 @@
  * 1. Waits until the next MASTER has copied the connection table, and prevents the other BACKUPs from becoming MASTER.
  * 2. Tells the MASTER to step down, and polls the old and the new MASTER. The old MASTER keeps serving its existing
  * connections for a while (its "lame-duck" period).
- * 3. Ends that period once IPVS has synced all connections to the new MASTER.
+ * 3. Ends that period once the new MASTER has all connections.
  *
  * If lvsctl is killed, the agents complete the hand-over by themselves.
  */
 
 import type { Address } from '../../../model/address.ts';
 import { MAX_REFRESH_PERIOD_MS } from '../../../model/config/connection-sync.ts';
-import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
+import type { AgentState, InstanceState, ResyncState } from '../../../model/status/agent-state.ts';
 import {
   type HandOverProgress,
   NEW_HAND_OVER,
   updateHandOverProgress,
 } from '../../../model/status/planned-failover-progress.ts';
+import { isUnderWay } from '../../../model/status/resync.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { awaitResync, withResyncRequest } from './await-resync.ts';
 import { formatInstanceNames, listParts } from './batch-moves.ts';
 import type { FailoverMove } from './failover-move.ts';
+import { type Counts, formatConnectionCount, type HandOverResult, toResyncOutcome } from './hand-over-result.ts';
 import { createUnsyncedCounter, type UnsyncedCount } from './unsynced-connections.ts';
 
 /**
@@ -63,6 +65,11 @@ export interface HandOverOptions {
    * finish the hand-over by themselves.
    */
   readonly waitMs: number;
+  /**
+   * How long to wait for a resync of the new MASTER.
+   * @default waitMs
+   */
+  readonly resyncWaitMs?: number;
   /** Asks whether to continue with a hand-over that would lose this many NAT connections. */
   readonly mayLose: (connections: number, isEstimate: boolean) => Promise<boolean>;
   readonly doing: (director: string, what: string) => void;
@@ -74,36 +81,14 @@ export interface HandOverOptions {
   readonly time?: PollClock;
 }
 
-interface Counts {
-  readonly lost: number;
-  /** Set if `lost` or `left` comes from the kernel's counters, because the connections could not be listed. */
-  readonly estimated?: true;
-  /** Set if `left` is null although lvsctl waited, because the counters were useless too. */
-  readonly uncounted?: true;
-}
-
-export type HandOverResult =
-  /** The hand-over succeeded. `left` is the number of connections that only the old MASTER has, or null if not counted. */
-  | ({ readonly outcome: 'done'; readonly seconds: number; readonly left: number | null } & Counts)
-  /** The hand-over would lose connections and the operator did not accept this loss, so nothing was changed. */
-  | ({ readonly outcome: 'refused' } & Counts)
-  | { readonly outcome: 'failed'; readonly message: string };
-
 /**
  * Moves the MASTER role from one director to another.
  * @throws HostError, ConnectionFailure
  */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
-  const { move, directors, mayLose, waitMs, doing, stopping, time } = options;
-  // If the resync takes longer, the counts below still protect the connections.
-  const progress = await awaitResync({
-    time,
-    stopping,
-    timeoutMs: waitMs,
-    readState: () => getAgent(directors, move.to).state(),
-    doing: (what) => doing(move.to, what),
-  });
-  if (progress !== null && stopping()) return toFailedResult(`interrupted, so ${move.from} stays MASTER`);
+  const { move, mayLose, waitMs, resyncWaitMs = waitMs, stopping } = options;
+  const before = await waitForResync(options, resyncWaitMs);
+  if (before.some(isUnderWay) && stopping()) return toFailedResult(`interrupted, so ${move.from} stays MASTER`);
   const lost = move.translated.length === 0 ? ALL_SYNCED : await waitForConnectionSync(options);
   const toCounts = (left?: UnsyncedCount): Counts => ({
     lost: lost.count,
@@ -114,13 +99,39 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
   try {
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
-    const left = waitMs > 0 ? await waitForRelayedConnections(options) : undefined;
-    const done = { outcome: 'done', seconds: transfer.seconds } as const;
+    const { left, after } = waitMs > 0 ? await finishHandOver(options, resyncWaitMs) : { after: [] };
+    const done = { outcome: 'done', seconds: transfer.seconds, ...toResyncOutcome(move, before, after) } as const;
     if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
     return { ...done, left: left?.count ?? null, ...toCounts(left) };
   } finally {
     await releaseHolds();
   }
+}
+
+/** @returns the next MASTER's resync from the old one, unless it is complete */
+async function waitForResync(options: HandOverOptions, timeoutMs: number): Promise<ResyncState[]> {
+  const { move, directors, doing, stopping, time } = options;
+  const resyncs = await awaitResync({
+    time,
+    stopping,
+    timeoutMs,
+    readState: () => getAgent(directors, move.to).state(),
+    doing: (what) => doing(move.to, what),
+  });
+  return resyncs.filter(({ director }) => director === move.from);
+}
+
+/** Waits until the new MASTER no longer needs the old one, and then releases that. */
+async function finishHandOver(
+  options: HandOverOptions,
+  resyncWaitMs: number,
+): Promise<{ readonly left?: UnsyncedCount; readonly after: readonly ResyncState[] }> {
+  const left = await waitForRelayedConnections(options);
+  // The takeover or the count can start another resync, and only a lame duck still offers its entries.
+  const after = await waitForResync(options, left.count === 0 ? resyncWaitMs : 0);
+  // An estimate can miss a few connections, so the agents then end the relay themselves.
+  if (left.count === 0 && !left.isEstimate && !after.some(isUnderWay)) await endRelay(options);
+  return { left, after };
 }
 
 /**
@@ -217,7 +228,7 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
   if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
   const query = { old, successor, listeners: move.relayed, oldAddresses, time };
   const count = withResyncRequest(successor, createUnsyncedCounter(query));
-  const left = await pollUntil({
+  return pollUntil({
     time,
     intervalMs: CONNECTIONS_POLL_MS,
     timeoutMs: waitMs,
@@ -229,9 +240,6 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
         `relaying ${formatConnectionCount(unsynced.count, unsynced.isEstimate)} to ${move.from} until ${unsynced.count === 1 ? 'it is' : 'they are'} synced`,
       ),
   });
-  // An estimate can miss a few connections, so the agents then end the relay themselves.
-  if (left.count === 0 && !left.isEstimate) await endRelay(options);
-  return left;
 }
 
 /**
@@ -253,14 +261,6 @@ async function endRelay({ move, directors }: HandOverOptions): Promise<void> {
 
 function ignoreHostError(error: unknown): void {
   if (!(error instanceof HostError)) throw error;
-}
-
-export function describeUncounted({ from, to }: FailoverMove): string {
-  return `cannot tell whether ${to} knows all connections of ${from}: neither the table nor current counters could be read`;
-}
-
-export function formatConnectionCount(count: number, isEstimate = false): string {
-  return `${isEstimate ? 'an estimated ' : ''}${count} connection${count === 1 ? '' : 's'}`;
 }
 
 function toFailedResult(message: string): Extract<HandOverResult, { outcome: 'failed' }> {

@@ -1,11 +1,19 @@
 /** Prepares a director for maintenance by moving its MASTER roles to other directors. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { selectNextInstances } from '../failover/batch-moves.ts';
-import { describeUncounted, formatConnectionCount, handOver } from '../failover/failover.ts';
+import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import {
+  describeUncounted,
+  describeUnfinished,
+  formatConnectionCount,
+  type HandOverResult,
+  listCaveats,
+} from '../failover/hand-over-result.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { verifyState } from '../verify/state-verification.ts';
@@ -76,15 +84,16 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
     stopping: options.stopping,
     oldAddresses: oldAddresses.map(({ address }) => address),
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
+    resyncWaitMs: RESYNC_LIMIT_MS,
     mayLose: async () => false,
   });
-  if (result.outcome === 'done') for (const caveat of move.caveats ?? []) options.warn(caveat);
+  if (result.outcome === 'done') for (const caveat of listCaveats(move, result)) options.warn(caveat);
   if (result.outcome === 'done' && result.uncounted) options.warn(describeUncounted(move));
   else if (result.outcome === 'done' && result.estimated)
     options.warn(
       `the connections of ${move.from} could not be listed, so only the counters show what ${move.to} knows`,
     );
-  const why = describeIncompleteHandOver(result, move.to);
+  const why = describeIncompleteHandOver(move, result);
   return why === null
     ? null
     : {
@@ -93,13 +102,11 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
       };
 }
 
-function describeIncompleteHandOver(result: Awaited<ReturnType<typeof handOver>>, to: string): string | null {
+function describeIncompleteHandOver(move: FailoverMove, result: HandOverResult): string | null {
   if (result.outcome === 'failed') return result.message;
   if (result.outcome === 'refused')
     return `a failover would lose ${formatConnectionCount(result.lost, result.estimated)} (NAT)`;
-  return (result.left ?? 0) > 0
-    ? `${formatConnectionCount(result.left ?? 0, result.estimated)} not yet synced to ${to}`
-    : null;
+  return describeUnfinished(move, result);
 }
 
 function listMasterInstances(views: readonly DirectorView[], director: string): string[] {

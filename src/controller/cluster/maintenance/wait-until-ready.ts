@@ -1,8 +1,8 @@
 /** Waits until a host can serve clients again after its maintenance. */
 import type { Config } from '../../../model/config/config.ts';
-import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
+import { formatResync, isUnderWay, RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { awaitResync } from '../failover/await-resync.ts';
-import { listResyncCaveats } from '../failover/connection-caveats.ts';
+import { describeResyncCaveat } from '../failover/connection-caveats.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import type { DirectorConnections } from './director-connections.ts';
@@ -74,9 +74,11 @@ async function waitForResync(run: ReadinessOptions, director: string): Promise<s
   // The agent ends a resync at its limit, which it counts from an earlier moment.
   const timeoutMs = run.timeoutMs ?? RESYNC_LIMIT_MS;
   const readState = async () => (await connections.views()).find((view) => view.director === director)?.state ?? null;
-  const progress = await runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
+  const resyncs = await runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
     awaitResync({ time, signal, timeoutMs, readState, doing: (what) => doing(director, what) }),
   );
-  if (progress === null) for (const caveat of listResyncCaveats(await readState())) run.reporter.warn(caveat);
-  return progress;
+  const unfinished = resyncs.find(isUnderWay);
+  if (unfinished !== undefined) return formatResync(unfinished);
+  for (const resync of resyncs) run.reporter.warn(describeResyncCaveat(director, resync));
+  return null;
 }

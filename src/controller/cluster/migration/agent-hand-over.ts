@@ -8,6 +8,7 @@ import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import { listCaveats } from '../failover/hand-over-result.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
 import { getHostName, type MigrationContext } from './migration-state.ts';
 
@@ -42,6 +43,7 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
         stopping: run.stopping,
       });
       if (result.outcome === 'failed') return failHost(run, host, createHostFailure(getHostName(host), result.message));
+      for (const message of listCaveats(move, result)) run.emit({ type: 'warning', message });
     }
     return true;
   } catch (error) {

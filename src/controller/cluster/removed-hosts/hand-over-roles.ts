@@ -8,6 +8,7 @@ import { formatInstanceNames, selectNextInstances } from '../failover/batch-move
 import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
+import { listCaveats } from '../failover/hand-over-result.ts';
 import { requireWorkingPaths } from '../failover/verify-failover.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
@@ -90,6 +91,7 @@ async function handOverNext(
       type: 'warning',
       message: `${lost} connections of ${name} were not synced to ${move.to}, and may break`,
     });
+  for (const message of listCaveats(move, result)) run.emit({ type: 'warning', message });
   return move.instances;
 }
 

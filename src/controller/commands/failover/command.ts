@@ -7,7 +7,7 @@ import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
-import { formatConnectionCount, type HandOverResult, handOver } from '../../cluster/failover/failover.ts';
+import { handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import {
   type FailoverPlan,
@@ -17,6 +17,7 @@ import {
   UnfitTargetError,
   validateFailoverRequest,
 } from '../../cluster/failover/failover-plan.ts';
+import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/hand-over-result.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
@@ -258,5 +259,5 @@ async function handOverAll(
 
 function getHandOverOutcome(result: HandOverResult): Outcome {
   if (result.outcome === 'failed') return 'failed';
-  return result.outcome === 'refused' || (result.left ?? 0) > 0 ? 'policy' : 'done';
+  return result.outcome === 'refused' || (result.left ?? 0) > 0 || result.resyncing ? 'policy' : 'done';
 }

@@ -2,9 +2,14 @@
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { formatInstanceNames, listParts } from '../../cluster/failover/batch-moves.ts';
-import { describeUncounted, formatConnectionCount, type HandOverResult } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import type { FailoverPlan } from '../../cluster/failover/failover-plan.ts';
+import {
+  describeUncounted,
+  formatConnectionCount,
+  type HandOverResult,
+  listCaveats,
+} from '../../cluster/failover/hand-over-result.ts';
 import type { Output } from '../../output/output.ts';
 
 export function printHandOverResult(output: Output, move: FailoverMove, result: HandOverResult): void {
@@ -26,17 +31,15 @@ function printRefusal(
   );
 }
 
-function printSuccess(
-  output: Output,
-  move: FailoverMove,
-  { seconds, left, lost, estimated, uncounted }: Extract<HandOverResult, { outcome: 'done' }>,
-): void {
+function printSuccess(output: Output, move: FailoverMove, result: Extract<HandOverResult, { outcome: 'done' }>): void {
+  const { seconds, left, lost, estimated, uncounted, resyncing } = result;
+  const caveats = listCaveats(move, result);
   const names = formatInstanceNames(move.instances);
   output.text(`${move.to} is MASTER of ${names} after ${seconds.toFixed(2)} s${formatSyncGroupNote(move)}`);
   if (lost > 0)
     output.warn(`lost ${formatConnectionCount(lost, estimated)} (NAT) that had not been synced to ${move.to}`);
-  for (const caveat of move.caveats ?? []) output.warn(caveat);
-  const synced = move.caveats === undefined ? 'all connections' : 'all other connections';
+  for (const caveat of caveats) output.warn(caveat);
+  const synced = caveats.length === 0 ? 'all connections' : 'all other connections';
   if (estimated && !left && lost === 0)
     output.text(
       `estimate from the counters, because the table could not be listed: ${move.to} knows ${left === null ? 'the NAT connections' : synced} of ${move.from}`,
@@ -50,6 +53,8 @@ function printSuccess(
     );
   if (uncounted || left)
     output.note(`hint: keep ${move.from} running until these connections end, for at most 10 minutes`);
+  else if (resyncing)
+    output.note(`hint: keep ${move.from} running until lvsctl status shows that the resync has ended`);
 }
 
 function formatSyncGroupNote({ instances, parts }: FailoverMove): string {
@@ -63,13 +68,17 @@ export function buildFailoverDocument(
   verification: VerificationReport | null,
 ): object {
   const moves = done.flatMap(({ move, result }) =>
-    listParts(move).map(({ instances, from, to, caveats }, index) => ({
-      instances,
-      from,
-      to,
-      ...(index === 0 ? result : withoutCounts(result)),
-      ...(caveats && { caveats }),
-    })),
+    listParts(move).map((part, index) => {
+      const { instances, from, to } = part;
+      const caveats = listCaveats(part, result);
+      return {
+        instances,
+        from,
+        to,
+        ...(index === 0 ? result : withoutCounts(result)),
+        ...(caveats.length > 0 && { caveats }),
+      };
+    }),
   );
   return { schema: 1, cluster, moves, notes, verification };
 }

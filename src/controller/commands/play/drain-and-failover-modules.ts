@@ -12,9 +12,10 @@ import { findDrainObjections, getDrainTimeout } from '../../cluster/drain/drain-
 import { formatRemaining } from '../../cluster/drain/progress.ts';
 import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
 import { listParts, selectNextInstances } from '../../cluster/failover/batch-moves.ts';
-import { formatConnectionCount, handOver } from '../../cluster/failover/failover.ts';
+import { handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import { planFailover } from '../../cluster/failover/failover-plan.ts';
+import { describeUnfinished, formatConnectionCount, listCaveats } from '../../cluster/failover/hand-over-result.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { HostError } from '../../cluster/host-failure.ts';
 import { acquireLock } from '../../cluster/lock.ts';
@@ -226,7 +227,7 @@ async function withVerification(
  * @returns an error message, or null on success
  */
 async function handOverRole(
-  { doing, stopping }: TrafficContext,
+  { doing, note, stopping }: TrafficContext,
   config: Config,
   polledDirectors: readonly PolledDirector[],
   move: FailoverMove,
@@ -248,9 +249,8 @@ async function handOverRole(
   if (result.outcome === 'failed') return result.message;
   if (result.outcome === 'refused')
     return `failover refused: ${formatConnectionCount(result.lost, result.estimated)} would be lost (NAT)`;
-  return (result.left ?? 0) > 0
-    ? `${formatConnectionCount(result.left ?? 0, result.estimated)} not yet synced to ${move.to}`
-    : null;
+  for (const caveat of listCaveats(move, result)) note(caveat);
+  return describeUnfinished(move, result);
 }
 
 /** Returns the VRRP instances whose MASTER role must be moved away from the director next. */

@@ -159,12 +159,3 @@ describe('refused failovers', () => {
     expect(getRefusal({ to: 'lb9' })[1]).toEqual(['valid names: lb1, lb2, lb3']);
   });
 });
-
-it('warns if the resync of the target has failed', () => {
-  const planWith = (state) => {
-    const resync = [{ director: 'lb1', state, problem: 'allow the port', copied: 0, passes: 0, size: 0 }];
-    return plan({ instance: 'second' }, views().with(1, view('lb2', {}, 100, { resync }))).moves[0].caveats;
-  };
-  expect(planWith('failed')).toEqual([expect.stringMatching(/^lb2 may not know all idle.*failed.*allow the port$/)]);
-  expect(planWith('complete')).toBeUndefined();
-});

@@ -1,12 +1,9 @@
 /** Tests the controller's side of a hand-over against in-memory agents. */
 import { describe, expect, it } from 'vitest';
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
-import {
-  type HandOverOptions,
-  type HandOverResult,
-  handOver,
-} from '../../../../src/controller/cluster/failover/failover.ts';
+import { type HandOverOptions, handOver } from '../../../../src/controller/cluster/failover/failover.ts';
 import type { FailoverMove } from '../../../../src/controller/cluster/failover/failover-move.ts';
+import type { HandOverResult } from '../../../../src/controller/cluster/failover/hand-over-result.ts';
 import { HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { EstablishedConnections } from '../../../../src/controller/host/facts/established-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
@@ -45,7 +42,7 @@ class FakeAgent implements DirectorAgent {
     }));
     const services = ['10.77.1.100', '10.77.1.102'].map((address) => ({ address, port: 80, mark: null, destinations }));
     const ipvs = { ...agentState().ipvs, inSync: this.inSync, services };
-    const resync = this.resync && [{ director: 'lb1', state: this.resync, copied: 0, size: 0 }];
+    const resync = this.resync && [{ director: 'lb1', state: this.resync, problem: 'why', copied: 0, size: 0 }];
     return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances }, ipvs, resync });
   }
 
@@ -126,6 +123,51 @@ describe('the resync of the successor', () => {
     });
     await run(NAT);
     expect(log.slice(0, 2)).toEqual(['complete', 'lb1 /v1/yield']);
+  });
+
+  it.each(['failed', 'incomplete', 'unavailable'])(
+    'gives a warning if it becomes %s during the wait',
+    async (state) => {
+      const { lb2, run, soon } = cluster();
+      lb2.resync = 'running';
+      soon(() => {
+        lb2.resync = state;
+      });
+      const result = await run(DR);
+      expect(result).toMatchObject({ outcome: 'done', left: 0 });
+      expect(result.caveats).toEqual([expect.stringMatching(`^lb2 may not know all idle.*from lb1: ${state}`)]);
+      expect(result.resyncing).toBeUndefined();
+    },
+  );
+
+  it('keeps the lame duck if it outlasts the wait', async () => {
+    const { log, lb2, run } = cluster();
+    lb2.resync = 'running';
+    expect(await run(NAT)).toMatchObject({ outcome: 'done', resyncing: true, caveats: [expect.any(String)] });
+    expect(log).toEqual(['lb1 /v1/yield']);
+  });
+
+  it('gives a warning, but no failure, if lvsctl is not to wait', async () => {
+    const { lb2, run } = cluster();
+    lb2.resync = 'running';
+    const result = await run(NAT, { waitMs: 0 });
+    expect([result.caveats.length, result.resyncing]).toEqual([1, undefined]);
+  });
+
+  it('ends before the lame duck does, if the takeover has started it', async () => {
+    const { log, lb1, lb2, run, soon } = cluster();
+    const stepDown = lb1.onPost;
+    lb2.resync = 'complete';
+    lb1.onPost = (path) => {
+      stepDown(path);
+      if (path === '/v1/yield') lb2.resync = 'running';
+    };
+    soon(() => {
+      lb2.resync = 'complete';
+      log.push('complete');
+    });
+    expect(await run(NAT)).toEqual({ outcome: 'done', seconds: 0, left: 0, lost: 0 });
+    expect(log).toEqual(['lb1 /v1/yield', 'complete', 'lb2 /v1/relay/end', 'lb1 /v1/lame-duck/end']);
   });
 
   it('can be interrupted, and the MASTER then stays', async () => {

@@ -1,0 +1,58 @@
+/** The result of a planned failover, and its texts. Does no I/O. */
+import type { ResyncState } from '../../../model/status/agent-state.ts';
+import { isUnderWay } from '../../../model/status/resync.ts';
+import { describeResyncCaveat } from './connection-caveats.ts';
+import type { FailoverMove } from './failover-move.ts';
+
+export interface Counts {
+  readonly lost: number;
+  /** Set if `lost` or `left` comes from the kernel's counters, because the connections could not be listed. */
+  readonly estimated?: true;
+  /** Set if `left` is null although lvsctl waited, because the counters were useless too. */
+  readonly uncounted?: true;
+}
+
+interface ResyncOutcome {
+  /** What the new MASTER may lack because its resync was not complete. */
+  readonly caveats?: readonly string[];
+  /** Set if its resync was still under way at the end of the wait, so that the old MASTER must keep running. */
+  readonly resyncing?: true;
+}
+
+export type HandOverResult =
+  /** The hand-over succeeded. `left` is the number of connections that only the old MASTER has, or null if not counted. */
+  | ({ readonly outcome: 'done'; readonly seconds: number; readonly left: number | null } & Counts & ResyncOutcome)
+  /** The hand-over would lose connections and the operator did not accept this loss, so nothing was changed. */
+  | ({ readonly outcome: 'refused' } & Counts)
+  | { readonly outcome: 'failed'; readonly message: string };
+
+/** A resync that completes after the takeover does not undo the earlier gap, because clients have arrived meanwhile. */
+export function toResyncOutcome(
+  { to }: FailoverMove,
+  before: readonly ResyncState[],
+  after: readonly ResyncState[],
+): ResyncOutcome {
+  const resync = after[0] ?? before[0];
+  if (resync === undefined) return {};
+  return { caveats: [describeResyncCaveat(to, resync)], ...(after.some(isUnderWay) && { resyncing: true }) };
+}
+
+/** Lists what a hand-over may have lost besides the counted connections. */
+export function listCaveats(move: Pick<FailoverMove, 'caveats'>, result: HandOverResult): string[] {
+  return [...(move.caveats ?? []), ...((result.outcome === 'done' && result.caveats) || [])];
+}
+
+/** @returns why the old MASTER must keep running, or null if it need not */
+export function describeUnfinished({ from, to }: FailoverMove, result: HandOverResult): string | null {
+  if (result.outcome !== 'done') return null;
+  if (result.left) return `${formatConnectionCount(result.left, result.estimated)} not yet synced to ${to}`;
+  return result.resyncing ? `${to} is still copying the connection table of ${from}` : null;
+}
+
+export function describeUncounted({ from, to }: FailoverMove): string {
+  return `cannot tell whether ${to} knows all connections of ${from}: neither the table nor current counters could be read`;
+}
+
+export function formatConnectionCount(count: number, isEstimate = false): string {
+  return `${isEstimate ? 'an estimated ' : ''}${count} connection${count === 1 ? '' : 's'}`;
+}
