@@ -6,9 +6,10 @@ import type { ListTablePages } from '../kernel/connection-table.ts';
 import type { OpenSyncLoader, SyncEndpoint, SyncLoader } from '../kernel/local-sync-daemon.ts';
 import { decodeSyncMessage, encodeEmptyMessage, encodeSyncMessages, type SyncEntry } from '../wire/ipvs-sync.ts';
 import type { Channel } from './channel.ts';
-import { EntryResolver } from './entry-resolver.ts';
+import { EntryResolver, type ResolvedEntry } from './entry-resolver.ts';
 import { KeySet } from './key-set.ts';
 import { type Batch, batchSchema, offerSchema } from './messages.ts';
+import { OwnEntries } from './own-entries.ts';
 import { RecentCloses } from './recent-closes.ts';
 
 const MESSAGES_AT_ONCE = 50;
@@ -47,29 +48,23 @@ export async function copyTable(options: CopyOptions): Promise<void> {
     onProgress({ passes: 0, listed: 0, size: entries === 'none' ? 0 : size, copied: 0, unknown: 0 });
     // A peer that was cut off often has no entries, and this director's own table may take minutes to list.
     if (entries === 'none' || (entries === 'older' && size === 0)) return;
-    const known = entries === 'older' ? await listOwnKeys(options) : new KeySet();
+    const own = entries === 'older' ? new OwnEntries(options) : undefined;
+    const known = (await own?.listKeys()) ?? new KeySet();
     closes = new RecentCloses();
     const resolver = new EntryResolver(options.config, timeouts);
-    await new TableCopy(options, { loader, known, closes, resolver }).run(size);
+    await new TableCopy(options, { loader, known, own, closes, resolver }).run(size);
     await loader.confirm();
   } finally {
     loader.close();
   }
 }
 
-async function listOwnKeys({ listPages, signal }: CopyOptions): Promise<KeySet> {
-  const keys = new KeySet();
-  for await (const page of listPages({ withOrigin: false })) {
-    signal.throwIfAborted();
-    for (const entry of page.map(parseConnectionLine)) if (entry !== undefined) keys.add(getConnectionKey(entry));
-  }
-  return keys;
-}
-
 interface CopyParts {
   readonly loader: SyncLoader;
   /** The entries that are not to be loaded, or not again. */
   readonly known: KeySet;
+  /** undefined if the peer's entries are the newer ones. */
+  readonly own: OwnEntries | undefined;
   readonly closes: RecentCloses;
   readonly resolver: EntryResolver;
 }
@@ -94,7 +89,8 @@ class TableCopy {
     for (let [passes, size] = [0, expectedSize]; ; ) {
       channel.send({ type: 'next' });
       const batch = await channel.receive(batchSchema);
-      const entries = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);
+      const found = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);
+      const entries = ((await this.#parts.own?.withoutNewConnections(found)) ?? found).map(({ entry }) => entry);
       await this.#load(entries);
       await this.#load(this.#parts.closes.finishBatch(entries));
       this.#copied += entries.length;
@@ -107,16 +103,16 @@ class TableCopy {
     }
   }
 
-  #selectNew(line: ConnectionLine): SyncEntry | undefined {
+  #selectNew(line: ConnectionLine): ResolvedEntry | undefined {
     if (!this.#parts.known.add(getConnectionKey(line))) return undefined;
     const resolved = this.#parts.resolver.resolve(line);
     if (resolved === 'unknown') this.#unknown++;
     if (typeof resolved === 'string') return undefined;
     // An entry with a packet since the start may be new, and connection sync copies it anyway.
-    const { idleSeconds, entry } = resolved;
+    const { idleSeconds } = resolved;
     const isRecent = idleSeconds >= 0 && idleSeconds <= Math.ceil((this.#options.now() - this.#startMs) / 1000);
     if (!isRecent) this.#hasFoundMissed = true;
-    return entry;
+    return resolved;
   }
 
   async #load(entries: readonly SyncEntry[]): Promise<void> {

@@ -22,6 +22,11 @@ export interface ResolvedEntry {
   readonly idleSeconds: number;
 }
 
+/** The kernel lists whole seconds, so the answer errs towards true. */
+export function hasPacketWithin({ idleSeconds }: ResolvedEntry, ms: number): boolean {
+  return idleSeconds >= 0 && idleSeconds <= Math.ceil(ms / 1000) + 1;
+}
+
 interface ServiceListener {
   readonly service: ServiceConfig;
   readonly listener: Listener;

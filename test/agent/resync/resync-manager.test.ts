@@ -158,6 +158,27 @@ describe('a resync', () => {
     expect(listPorts(lb2)).toEqual([1_003, 1_004]);
   });
 
+  it.each([
+    ['small', 0, [1_001, 1_002]],
+    ['slow', 60_000, [1_002]],
+  ])('does not revive a connection that a MASTER with a %s table opens and closes meanwhile', async (_, ms, ports) => {
+    const { lb1, lb2, time, start, read, waitFor } = createCluster();
+    [lb1.reports, lb2.reports] = [lb2.reports.map((report) => ({ ...report, lameDuckUntil: 1 })), lb1.reports];
+    lb1.counters = () => [
+      { service: { id: {} }, stats: {}, destinations: [{ active: 3, inactive: 0, persistent: 0 }] },
+    ];
+    lb1.table.lines = [...idleLines(2, { origin: 'LOCAL', expires: 899 }), idleLines(3, { origin: 'LOCAL' })[2]];
+    lb1.table.afterPage = () => {
+      lb2.table.lines = idleLines(1, { state: 'FIN_WAIT' });
+      lb1.table.afterPage = () => {};
+      // One large step would count as lost contact.
+      for (; time.skippedMs < ms; read()) time.skippedMs += 1_000;
+    };
+    start(lb1, lb2);
+    await waitFor('complete');
+    expect(listPorts(lb2)).toEqual(ports);
+  });
+
   it('runs again when contact returns, after a fault and on request', async () => {
     const { lb1, lb2, time, start, read, waitFor } = createCluster();
     start(lb1, lb2);
