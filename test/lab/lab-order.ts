@@ -13,6 +13,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['many-services'],
   ['many-connections'],
   ['resync'],
+  ['resync-layouts'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],

@@ -89,6 +89,8 @@ describe.each(SITES)('a million connections in $mode', ({ mode, network, syncId,
   it('notices the connections that the BACKUP does not know', LONG, async () => {
     const rule = `INPUT -s ${network}.23 -p udp --dport 8848 -j DROP`;
     await sh(lab(), 'lb2', `iptables-legacy -I ${rule}`);
+    // A resync would start to close the gap.
+    await sh(lab(), 'lb2', 'iptables-legacy -I OUTPUT -p tcp --dport 8112 -j DROP');
     await expect.poll(async () => new Set(await countEntries()), WAIT).toEqual(new Set([MILLION]));
     await fill(MILLION, 5000, [MILLION + 5000, MILLION]);
     const text = await run(['failover', ...(mode === 'dr' ? ['--timeout', '5s'] : [])], 3);

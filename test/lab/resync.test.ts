@@ -1,42 +1,15 @@
 /** Tests that a director that returns learns all connections, and does not displace the one that serves them. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { cutLink, heal, powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { CLIENT_SOURCES, getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests, startSequentialRequests } from '../../vm-lab/traffic.ts';
-import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
+import { lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { createCommands, LONG, WAIT } from './resync/commands.ts';
 import { countActive, fillTables, openIdleConnections, readState, URLS, waitUntilReady } from './resync/steps.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
-const LONG = { timeout: 600_000 };
-const WAIT = { timeout: 60_000, interval: 300 };
 const NONE_LOST = { dr: 0, nat: 0 };
-
-function createCommands(lab, situation) {
-  let topology = situationPath(situation);
-  const run = async (...args) => {
-    const { exitCode, stdout, stderr } = await lvsctl(lab(), [...args, '-t', topology]);
-    expect(exitCode, stdout + stderr).toBe(0);
-    return `${stdout}\n${stderr}`;
-  };
-  const applyChanged = async (change) => {
-    const folder = await mkdtemp(join(tmpdir(), 'lvsctl-resync-'));
-    const original = situationPath(situation);
-    topology = join(folder, 'topology.yaml');
-    onTestFinished(async () => {
-      topology = original;
-      await rm(folder, { recursive: true });
-    });
-    await writeFile(topology, change(await readFile(original, 'utf8')));
-    return run('apply', '--yes');
-  };
-  const waitForMaster = (director) =>
-    expect.poll(() => findVipOwners(lab(), '10.77.1.140', [director]), WAIT).toEqual([director]);
-  return { run, applyChanged, waitForMaster };
-}
 
 describe('every kind of entry', () => {
   const lab = labForTests({ fresh: true });
@@ -240,6 +213,8 @@ describe('the resync', () => {
     await restart();
     await expect.poll(readStatus, WAIT).toMatch(/! lb2: cannot copy the connection table of lb1.*TCP port 8112/);
     expect(await run('apply', '--yes')).toMatch(/does not learn the idle connections.*block tcp port 8112/s);
+    expect(await run('failover', '--to', 'lb2')).toMatch(/lb2 may not know all idle.*failed.*TCP port 8112/);
+    await run('failover', '--to', 'lb1');
 
     await sh(lab(), 'lb1', 'iptables-legacy -A INPUT -p tcp --dport 8112 -j ACCEPT');
     await restart();
