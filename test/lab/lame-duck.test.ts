@@ -51,8 +51,12 @@ it('failover does not wait for connections whose close the old MASTER has missed
   await apply(lab(), 'dr');
   const [old = 'lb1'] = await findVipOwners(lab(), VIP);
   const successor = old === 'lb1' ? 'lb2' : 'lb1';
+  const listOpen = async (director) =>
+    (await sh(lab(), director, `awk '$8 == "ESTABLISHED" { print $2 ":" $3 }' /proc/net/ip_vs_conn`)).match(/\S+/g) ??
+    [];
+  const earlier = new Set([...(await listOpen(old)), ...(await listOpen(successor))]);
+  const countOpen = async (director) => (await listOpen(director)).filter((client) => !earlier.has(client)).length;
   const held = startLongLivedConnections(lab(), URL, { connections: 3, freshSource: true });
-  const countOpen = async (director) => Number(await sh(lab(), director, 'grep -c ESTAB /proc/net/ip_vs_conn || :'));
   // Lost sync messages leave the same entries as two that cross, which a test cannot time.
   const dropSync = (action) => sh(lab(), old, `iptables-legacy ${action} INPUT -p udp --dport 8848 -j DROP`);
   await dropSync('-I');
@@ -67,7 +71,7 @@ it('failover does not wait for connections whose close the old MASTER has missed
     await held.stop();
     const { exitCode, stdout } = await failover;
     expect([exitCode, JSON.parse(stdout).moves[0].left]).toEqual([0, 0]);
-    expect((await countOpen(old)) - (await countOpen(successor))).toBeGreaterThanOrEqual(3);
+    expect([await countOpen(old), await countOpen(successor)]).toEqual([3, 0]);
   } finally {
     await held.stop();
     await dropSync('-D');
