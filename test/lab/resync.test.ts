@@ -1,4 +1,5 @@
 /** Tests that a director that returns learns all connections, and does not displace the one that serves them. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { cutLink, heal, powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { CLIENT_SOURCES, getAddress } from '../../vm-lab/hosts-and-addresses.ts';
@@ -123,6 +124,16 @@ describe('a director that returns', () => {
   it('does so too if it was cut off as BACKUP', LONG, async () => {
     await isolate('lb1');
     await expectLb2ToKeepServing(async () => (await readState(lab(), 'lb1')).vrrp.instances[0].loweredPriority === 11);
+  });
+
+  it('does so too if its ports start to forward just before it repeats its announcement', LONG, async () => {
+    await isolate('lb1');
+    await expectLb2ToKeepServing(async () => {
+      const { at, vrrp } = await readState(lab(), 'lb1');
+      // The repeat is due after 5 s. Neither director advertises in the last 0.5 s before it.
+      await sleep(vrrp.instances[0].since + 4_650 - at);
+      return true;
+    });
   });
 
   it(

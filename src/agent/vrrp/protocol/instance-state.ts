@@ -83,6 +83,8 @@ export interface Instance {
   readonly addressRefreshAtMs: number | null;
   /** Times of the scheduled announcement rounds, in ascending order. */
   readonly announceAtMs: readonly number[];
+  /** Set if the next announcement has been postponed to let another MASTER answer (restraints.ts). */
+  readonly awaitsAnswer?: true | undefined;
   readonly announceRefreshAtMs: number | null;
   /**
    * When the VIPs were last announced in response to a second MASTER. `reclaimAtMs` is when the follow-up announcement

@@ -5,8 +5,8 @@
 import { type Address, compareAddresses } from '../../../model/address.ts';
 import { cancelHandOver, checkHandOverTimeout, handOver, stepDownFor } from './hand-over.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
-import { getAdvertisedPriority } from './restraints.ts';
-import { announce, chain, getVipLifetimeSeconds, noEffects, send } from './state-transitions.ts';
+import { ANSWER_WAIT_MS, getAdvertisedPriority } from './restraints.ts';
+import { announce, chain, getVipLifetimeSeconds, noEffects, postponeAnnouncement, send } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
 /** Handles an advertisement that arrives in the MASTER state (RFC 9568 section 6.4.3). */
@@ -83,8 +83,11 @@ export function reclaim(instance: Instance, nowMs: number): Step {
   if (count === 0) return noEffects(instance);
   const { reclaimedMs } = instance;
   const reclaimAtMs = nowMs + afterMs;
-  if (reclaimedMs !== null && nowMs < reclaimedMs + Math.max(afterMs, advertIntervalMs))
-    return noEffects({ ...instance, reclaimAtMs });
+  if (reclaimedMs !== null && nowMs < reclaimedMs + Math.max(afterMs, advertIntervalMs)) {
+    // A prompt second advertisement is the loser's final one. Its announcement may have arrived after ours.
+    const isFinal = nowMs - reclaimedMs < ANSWER_WAIT_MS && instance.reclaimAtMs === reclaimedMs + afterMs;
+    return { instance: { ...instance, reclaimAtMs }, effects: isFinal ? [announce(instance, 1)] : [] };
+  }
   return { instance: { ...instance, reclaimedMs: nowMs, reclaimAtMs }, effects: [announce(instance, count)] };
 }
 
@@ -134,15 +137,17 @@ function announceIfDue(instance: Instance, nowMs: number): Step {
   const rounds = Math.max(again, refresh ? garp.refreshCount : 0, reclaims ? garp.lowerPriority.count : 0);
   if (rounds === 0) return noEffects(instance);
   const nextRefreshMs = refresh ? nextOnGrid(announceRefreshAtMs, garp.refreshMs, nowMs) : announceRefreshAtMs;
-  return {
-    instance: {
-      ...instance,
-      announceAtMs: announceAtMs.filter((atMs) => atMs > nowMs),
-      announceRefreshAtMs: nextRefreshMs,
-      reclaimAtMs: reclaims ? null : reclaimAtMs,
-    },
-    effects: [announce(instance, rounds)],
+  const next: Instance = {
+    ...instance,
+    announceAtMs: announceAtMs.filter((atMs) => atMs > nowMs),
+    awaitsAnswer: undefined,
+    announceRefreshAtMs: nextRefreshMs,
+    reclaimAtMs: reclaims ? null : reclaimAtMs,
   };
+  if (!instance.lowersPriority || instance.awaitsAnswer || instance.handingOver !== null)
+    return { instance: next, effects: [announce(instance, rounds)] };
+  const postponed = postponeAnnouncement(next, rounds, nowMs);
+  return instance.lastAdvertMs === nowMs ? noEffects(postponed) : send(postponed, nowMs);
 }
 
 function nextOnGrid(atMs: number, intervalMs: number, nowMs: number): number {

@@ -12,6 +12,12 @@ import { masterDownMs } from './timer-intervals.ts';
 /** The priorities from `prefer` are 10 apart, so two unproven MASTERs keep their order. */
 const LOW_PRIORITY_DIVISOR = 10;
 
+/**
+ * How long a MASTER with a lowered priority waits between an advertisement and its announcement. If the network has just
+ * returned, the other MASTER answers in that time, before any client is drawn away from it.
+ */
+export const ANSWER_WAIT_MS = 100;
+
 export function getAdvertisedPriority({ priority, lowersPriority }: Instance): number {
   return lowersPriority && priority < 255 ? Math.max(1, Math.floor(priority / LOW_PRIORITY_DIVISOR)) : priority;
 }

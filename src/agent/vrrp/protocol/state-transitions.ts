@@ -6,7 +6,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Advertisement, Authentication } from '../../wire/vrrp.ts';
 import type { InstanceSetup } from './instance-setup.ts';
 import type { Effect, Instance, InstanceStateName, Step } from './instance-state.ts';
-import { choosePriorityForTakeover, getAdvertisedPriority } from './restraints.ts';
+import { ANSWER_WAIT_MS, choosePriorityForTakeover, getAdvertisedPriority } from './restraints.ts';
 import { addressLifetimeSeconds, addressRefreshMs, masterDownMs } from './timer-intervals.ts';
 
 const MASTER_TIMERS_OFF = {
@@ -14,6 +14,7 @@ const MASTER_TIMERS_OFF = {
   lastAdvertMs: null,
   addressRefreshAtMs: null,
   announceAtMs: [],
+  awaitsAnswer: undefined,
   announceRefreshAtMs: null,
   reclaimedMs: null,
   reclaimAtMs: null,
@@ -83,10 +84,18 @@ function takeAddresses(instance: Instance, nowMs: number): Step {
   const again = Array.from({ length: garp.again }, () => nowMs + garp.againAfterMs);
   const afterSilence = instance.relay === null || garp.count === 0 ? [] : [nowMs + POST_HAND_OVER_ANNOUNCE_MS];
   const announceAtMs = [...afterSilence, ...again].sort((a, b) => a - b);
-  return {
-    instance: { ...startMasterTimers(instance, nowMs), announceAtMs },
-    effects: [...addAddresses(instance), announce(instance, garp.count)],
-  };
+  const master = { ...startMasterTimers(instance, nowMs), announceAtMs };
+  // After a MASTER has fallen silent, clients may be waiting for the announcement.
+  if (instance.lowersPriority && instance.heardAtMs === null)
+    return { instance: postponeAnnouncement(master, garp.count, nowMs), effects: addAddresses(instance) };
+  return { instance: master, effects: [...addAddresses(instance), announce(instance, garp.count)] };
+}
+
+/** Call this right after an advertisement, to which another MASTER can answer. */
+export function postponeAnnouncement(instance: Instance, rounds: number, nowMs: number): Instance {
+  const postponed = Array.from({ length: rounds }, () => nowMs + ANSWER_WAIT_MS);
+  const announceAtMs = [...postponed, ...instance.announceAtMs].sort((a, b) => a - b);
+  return { ...instance, announceAtMs, awaitsAnswer: true };
 }
 
 /** Starts the timers of a MASTER, and clears the fields that only a BACKUP uses. */

@@ -45,6 +45,16 @@ class TestRouter extends RouterDriver {
   }
 }
 
+it('the winner announces once more at the final advertisement, but not at each one of a lasting split brain', () => {
+  const router = new TestRouter().until(20_000);
+  const countAnnouncements = () => router.effects.filter(({ type }) => type === 'announce').length;
+  const before = countAnnouncements();
+  router.receive(11).until(20_010).receive(11);
+  expect(countAnnouncements()).toBe(before + 2);
+  router.until(21_000).receive(11).until(22_000).receive(11);
+  expect(countAnnouncements()).toBe(before + 2);
+});
+
 describe('an unproven instance', () => {
   it('serves in time when it is alone, and yields to a lower priority without ever sending its own', () => {
     const router = new TestRouter().restrain(UNPROVEN).until(DOWN);
@@ -52,6 +62,20 @@ describe('an unproven instance', () => {
     router.until(20_000).receive(100);
     expect([router.state, router.priorities]).toEqual(['BACKUP', [11]]);
     expect(router.router.instances.public.cause).toMatch(/priority 100, local priority is 11 \(lowered/);
+  });
+
+  it('announces its VIPs only when nobody has answered its advertisement', () => {
+    const countRounds = ({ effects }) => effects.flatMap(({ type, rounds }) => (type === 'announce' ? rounds : []));
+    const start = () => new TestRouter().restrain(UNPROVEN);
+    expect(countRounds(start().until(DOWN + 61_000))).toEqual([5, 5, 1]);
+    for (const [dueMs, rounds] of [
+      [0, []],
+      [5_000, [5]],
+      [60_000, [5, 5]],
+    ]) {
+      const router = start().until(DOWN + dueMs + 50);
+      expect(countRounds(router.receive(100).until(router.nowMs + 1_000))).toEqual(rounds);
+    }
   });
 
   it('wins against another unproven one, and against any lower priority once it is proven', () => {
