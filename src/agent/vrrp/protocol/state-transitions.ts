@@ -85,7 +85,7 @@ function takeAddresses(instance: Instance, nowMs: number): Step {
   const afterSilence = instance.relay === null || garp.count === 0 ? [] : [nowMs + POST_HAND_OVER_ANNOUNCE_MS];
   const announceAtMs = [...afterSilence, ...again].sort((a, b) => a - b);
   const master = { ...startMasterTimers(instance, nowMs), announceAtMs };
-  // After a MASTER has fallen silent, clients may be waiting for the announcement.
+  // Only a director that has never seen a MASTER waits. If one has fallen silent, clients need the announcement now.
   if (instance.lowersPriority && instance.heardAtMs === null)
     return { instance: postponeAnnouncement(master, garp.count, nowMs), effects: addAddresses(instance) };
   return { instance: master, effects: [...addAddresses(instance), announce(instance, garp.count)] };

@@ -7,7 +7,7 @@ export const garp = record('gratuitous ARP settings', {
   count: defaulted(
     integer(1, 100),
     '5',
-    'How many gratuitous ARP packets a director sends immediately when it becomes MASTER.',
+    'How many gratuitous ARP packets a director sends when it becomes MASTER.',
     'By default five gratuitous ARP packets are sent, because a single packet may be lost. Five small packets cause no noticeable load.',
     '3',
   ),

@@ -78,6 +78,11 @@ describe('an unproven instance', () => {
     }
   });
 
+  it.each([10, 100, 10_000])('still announces when it is alone and advertises every %i ms', (advertIntervalMs) => {
+    const { effects } = new TestRouter({ advertIntervalMs }).restrain(UNPROVEN).until(50_000);
+    expect(effects.flatMap(({ type, rounds }) => (type === 'announce' ? rounds : []))).toEqual([5, 5]);
+  });
+
   it('wins against another unproven one, and against any lower priority once it is proven', () => {
     const router = new TestRouter().restrain(UNPROVEN).until(DOWN).receive(10).restrain().receive(100);
     expect([router.state, router.priorities]).toEqual(['MASTER', [11, 110]]);
