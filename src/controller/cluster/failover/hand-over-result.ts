@@ -43,11 +43,17 @@ export function listCaveats(move: Pick<FailoverMove, 'caveats'>, result: HandOve
 }
 
 /** @returns why the old MASTER must keep running, or null if it need not */
-export function describeUnfinished({ from, to }: FailoverMove, result: HandOverResult): string | null {
+export function describeUnfinished(move: FailoverMove, result: HandOverResult): string | null {
   if (result.outcome !== 'done') return null;
-  if (result.left) return `${formatConnectionCount(result.left, result.estimated)} not yet synced to ${to}`;
-  return result.resyncing ? `${to} is still copying the connection table of ${from}` : null;
+  if (result.left) return `${formatConnectionCount(result.left, result.estimated)} not yet synced to ${move.to}`;
+  return result.resyncing ? describeResyncing(move) : null;
 }
+
+export function describeResyncing({ from, to }: FailoverMove): string {
+  return `${to} is still copying the connection table of ${from}`;
+}
+
+export const RESYNCING_HINT = 'run the same command again when lvsctl status shows that the resync has ended';
 
 export function describeUncounted({ from, to }: FailoverMove): string {
   return `cannot tell whether ${to} knows all connections of ${from}: neither the table nor current counters could be read`;

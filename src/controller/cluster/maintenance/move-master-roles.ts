@@ -29,6 +29,8 @@ export interface EvacuationOptions {
   readonly connections: DirectorConnections;
   readonly verifier: MaintenanceVerifier;
   readonly director: string;
+  /** How long to wait for the successor's resync. null uses the agent's own limit. */
+  readonly resyncTimeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
   readonly warn: (message: string) => void;
   readonly stopping: () => boolean;
@@ -84,7 +86,7 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
     stopping: options.stopping,
     oldAddresses: oldAddresses.map(({ address }) => address),
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
-    resyncWaitMs: RESYNC_LIMIT_MS,
+    resyncWaitMs: options.resyncTimeoutMs ?? RESYNC_LIMIT_MS,
     mayLose: async () => false,
   });
   if (result.outcome === 'done') for (const caveat of listCaveats(move, result)) options.warn(caveat);

@@ -237,7 +237,12 @@ async function takeOutOfService(
   if (stopping()) return { kind: 'interrupted', why: 'why' in drains ? drains.why : 'interrupted', hints: [] };
   if ('why' in drains) return createPolicyStop(drains.why, drains.hints);
   for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
-    const blocker = await evacuateDirector({ ...context, verifier: run.verifier, director: name });
+    const blocker = await evacuateDirector({
+      ...context,
+      verifier: run.verifier,
+      director: name,
+      resyncTimeoutMs: run.timeoutMs,
+    });
     if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
   }
   return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : drains;

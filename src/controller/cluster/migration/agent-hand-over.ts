@@ -2,14 +2,15 @@
  * Moves a director's MASTER roles and connections to another director that runs lvs-agent. This planned failover
  * happens before the agent on the first director is stopped.
  */
+import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { failHost, type HostRun, reportActivity } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
-import { listCaveats } from '../failover/hand-over-result.ts';
-import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { describeResyncing, listCaveats, RESYNCING_HINT } from '../failover/hand-over-result.ts';
+import { createHostFailure, HostError, toHostFailure } from '../host-failure.ts';
 import { getHostName, type MigrationContext } from './migration-state.ts';
 
 /** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */
@@ -37,6 +38,7 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
         oldAddresses: dips.map(({ address }) => address),
         directors: new Map(agents.map((agent) => [agent.name, agent])),
         waitMs: CONNECTION_SYNC_TIMEOUT_MS,
+        resyncWaitMs: RESYNC_LIMIT_MS,
         // Accept the loss of connections without prompting, because the operator has already confirmed the migration.
         mayLose: async () => true,
         doing: (director, what) => reportActivity(run, byName.get(director) ?? host, what),
@@ -44,6 +46,8 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
       });
       if (result.outcome === 'failed') return failHost(run, host, createHostFailure(getHostName(host), result.message));
       for (const message of listCaveats(move, result)) run.emit({ type: 'warning', message });
+      if (result.outcome === 'done' && result.resyncing)
+        throw new HostError(move.from, `cannot stop lvs-agent: ${describeResyncing(move)}`, [RESYNCING_HINT]);
     }
     return true;
   } catch (error) {

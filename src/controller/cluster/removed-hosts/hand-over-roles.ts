@@ -1,6 +1,7 @@
 /** Moves the MASTER roles of a removed director to the remaining directors, with planned failovers. */
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
+import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
@@ -8,7 +9,7 @@ import { formatInstanceNames, selectNextInstances } from '../failover/batch-move
 import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
-import { listCaveats } from '../failover/hand-over-result.ts';
+import { describeResyncing, listCaveats, RESYNCING_HINT } from '../failover/hand-over-result.ts';
 import { requireWorkingPaths } from '../failover/verify-failover.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
@@ -74,6 +75,7 @@ async function handOverNext(
       director.name === name ? director.dips.map(({ address }) => address) : [],
     ),
     waitMs: CONNECTIONS_TIMEOUT_MS,
+    resyncWaitMs: RESYNC_LIMIT_MS,
     mayLose: async () => true,
     doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
     stopping: run.stopping,
@@ -92,6 +94,8 @@ async function handOverNext(
       message: `${lost} connections of ${name} were not synced to ${move.to}, and may break`,
     });
   for (const message of listCaveats(move, result)) run.emit({ type: 'warning', message });
+  if (result.outcome === 'done' && result.resyncing)
+    throw new HostError(name, `cannot remove this director: ${describeResyncing(move)}`, [RESYNCING_HINT]);
   return move.instances;
 }
 

@@ -1,6 +1,7 @@
 /** Tests the stage of an apply that retires a removed director, on simulated hosts. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { SYSTEM_POLL_CLOCK } from '../../../../src/controller/cluster/poll-clock.ts';
 import { planRemovedHosts } from '../../../../src/controller/cluster/removed-hosts/removed-hosts-plan.ts';
 import { retireRemovedDirectors } from '../../../../src/controller/cluster/removed-hosts/retire-directors.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
@@ -59,6 +60,40 @@ describe('a removed director', () => {
     const steps = cluster.log.filter((line) => /yield|agent stopped/.test(line));
     expect(steps).toEqual(['lb2: /v1/yield public', 'lb2: agent stopped']);
     expect([lb2.files.size, lb1.files.has(MANAGED_PATHS.removedHosts)]).toEqual([0, false]);
+  });
+
+  it('keeps running if its successor is still copying its connection table at the end of the wait', async () => {
+    const { cluster, lb1, lb2 } = await createPair('lb2');
+    let nowMs = 0;
+    const spies = [
+      vi.spyOn(SYSTEM_POLL_CLOCK, 'now').mockImplementation(() => nowMs),
+      vi.spyOn(SYSTEM_POLL_CLOCK, 'pause').mockImplementation(async (ms) => void (nowMs += 10 * ms)),
+    ];
+    for (const spy of spies) onTestFinished(() => spy.mockRestore());
+    lb2.onYield = () => {
+      setRole(lb1, 'MASTER');
+      setRole(lb2, 'BACKUP', '10.77.1.11');
+      lb1.state = {
+        ...lb1.state,
+        resync: [
+          {
+            director: 'lb2',
+            state: 'running',
+            problem: null,
+            copied: 5,
+            listed: 5,
+            unknown: 0,
+            size: 10,
+            passes: 1,
+            startedAt: 0,
+            durationMs: 1,
+          },
+        ],
+      };
+    };
+    const { isDone, messages } = await retire(cluster, { isReachable: true });
+    expect([isDone, lb2.active.has('lvs-agent.service')]).toEqual([false, true]);
+    expect(messages.at(-1)).toContain('lb1 is still copying the connection table of lb2');
   });
 
   it('keeps running if it is MASTER and nobody can take over', async () => {
