@@ -10,6 +10,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import { AutomaticStepDown } from './failover/automatic-step-down.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
+import { RefusalGuard } from './failover/refusal-guard.ts';
 import { RestraintManager } from './failover/restraint-manager.ts';
 import { HoldManager, type HoldManagerOptions } from './failover/takeover-hold-manager.ts';
 import type { RunScript } from './failover/tracked-scripts.ts';
@@ -76,6 +77,7 @@ export class Components {
   readonly holdManager: HoldManager;
   readonly resync: ResyncManager;
   readonly restraints: RestraintManager;
+  readonly refusalGuard: RefusalGuard;
   readonly stepDown: AutomaticStepDown;
   readonly keyRotation: KeyRotator;
   readonly ipvsController: IpvsController;
@@ -134,6 +136,11 @@ export class Components {
     this.holdManager = this.#createHoldManager(options, overrideStore);
     this.resync = this.#createResync(options);
     this.restraints = this.#createRestraints(options);
+    this.refusalGuard = new RefusalGuard({
+      ...options,
+      reports: () => this.vrrpClient.instances,
+      failsAllChecks: () => prober.failsAll,
+    });
     this.keyRotation = new KeyRotator({
       paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
       clock,
@@ -318,6 +325,7 @@ export class Components {
         this.notifications.onReport(instances);
         if (transitions.length === 0) return;
         this.holdManager.peerSync.broadcast();
+        this.refusalGuard.update();
         this.resync.onTransitions(transitions.splice(0));
       },
       onAlive: (alive) => {

@@ -71,14 +71,19 @@ export class Supervisor {
   }
 
   async stop(): Promise<void> {
-    const { holdManager, ipvsController, trackers, notifications, vrrpClient } = this.#components;
+    const { holdManager, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.#components;
     const isPermanent = existsSync(this.#options.handoverMark);
     if (isPermanent) await this.#waitForVrrpShutdown();
     holdManager.peerSync.stop();
     this.#configureResync(null);
     vrrpClient.stop();
     trackers.stop();
-    await Promise.all([notifications.stop(isPermanent), ipvsController.stop(isPermanent), this.blocks.stop()]);
+    await Promise.all([
+      notifications.stop(isPermanent),
+      ipvsController.stop(isPermanent),
+      this.blocks.stop(),
+      refusalGuard.stop(),
+    ]);
   }
 
   /**
@@ -218,6 +223,7 @@ export class Supervisor {
     holdManager.updateJoins(vrrpClient.instances);
     handOvers.onReconciled();
     stepDown.evaluate();
+    this.#components.refusalGuard.update();
     this.#components.sysctlMonitor.check();
     this.#components.servedListeners.save();
     if (this.#isReady || !this.#checkReadiness() || this.blocks.isPending) return;

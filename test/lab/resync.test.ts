@@ -93,15 +93,15 @@ describe('a director that returns', () => {
     (await readState(lab(), director)).vrrp.instances.map(({ transitions }) => transitions);
 
   /** Lets lb1 become MASTER behind ports that do not forward, while lb2 gets new connections and requests. */
-  async function expectLb2ToKeepServing(isTimeToForward) {
+  async function expectLb2ToKeepServing(isTimeToForward, { timeoutMs = 900, forward = () => heal(lab(), 'lb1') } = {}) {
     await waitForMaster('lb2');
     const transitions = await countTransitions('lb2');
     const countLost = await openIdleConnections(lab(), URLS, 10);
     const busy = Object.values(URLS).map((url) => startLongLivedConnections(lab(), url, { freshSource: true }));
-    const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs: 900, freshSource: true });
+    const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs, freshSource: true });
     await waitForMaster('lb1');
     await expect.poll(isTimeToForward, WAIT).toBe(true);
-    await heal(lab(), 'lb1');
+    await forward();
     await waitUntilReady(lab(), 'lb1');
     const cut = await Promise.all(busy.map(async (load) => (await load.stop()).cutConnections));
     const result = { idle: await countLost(), busy: cut, failed: (await requests.stop()).failed };
@@ -119,6 +119,30 @@ describe('a director that returns', () => {
       const state = await readState(lab(), 'lb1');
       return state !== undefined && state.at - state.startedAt >= 12_000;
     });
+  });
+
+  it('resets no connection of a client that its ARP reply reaches before the next advertisement', LONG, async () => {
+    await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
+    await isolate('lb1');
+    await reboot(lab(), 'lb1');
+    const forward = async () => {
+      const mac = await sh(lab(), 'lb1', 'cat /sys/class/net/eth1/address');
+      // The result of a race between two ARP replies, which lb1 wins about every second time.
+      const pins = Object.values(URLS).map(
+        (url) => `ip neigh replace ${new URL(url).hostname} lladdr ${mac} nud reachable dev eth1`,
+      );
+      const { at, vrrp } = await readState(lab(), 'lb1');
+      await sleep(1_000 - ((at - vrrp.instances[0].since) % 1_000));
+      await sh(lab(), 'client', pins.join('; '));
+      await heal(lab(), 'lb1');
+    };
+    const isTimeToForward = async () => {
+      const state = await readState(lab(), 'lb1');
+      return state !== undefined && state.at - state.startedAt >= 12_000;
+    };
+    // A request that lb1 ignores is repeated by TCP after 1 and 3 seconds.
+    await expectLb2ToKeepServing(isTimeToForward, { timeoutMs: 5_000, forward });
+    expect(await sh(lab(), 'lb1', 'iptables-legacy-save')).not.toContain('LVS-AGENT-REFUSAL');
   });
 
   it('does so too if it was cut off as BACKUP', LONG, async () => {

@@ -162,6 +162,11 @@ export class Prober {
     return [...this.#probes.values()].some(({ state }) => state.verdict === 'unknown');
   }
 
+  /** True if there are checks, and none of them passes. */
+  get failsAll(): boolean {
+    return this.#probes.size > 0 && this.#probes.values().every(({ state }) => state.verdict !== 'up');
+  }
+
   stop(): void {
     this.#cancelTimer();
     this.#timerAtMs = null;

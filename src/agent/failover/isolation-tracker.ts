@@ -17,7 +17,7 @@ import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
 /** A sign of contact counts after this many advertisement intervals, in which another MASTER would have advertised. */
-const GRACE_INTERVALS = 3;
+export const GRACE_INTERVALS = 3;
 
 export interface IsolationInputs {
   readonly nowMs: number;

@@ -1,8 +1,8 @@
 /**
  * The interface for the firewall rules that mark packets. The marks are used by fwmark services, to forward
  * connections to the previous MASTER during a hand-over, and for local delivery on a director that is also a
- * realserver. The interface also covers the rules for source NAT, for blocked clients, for connection sync and for
- * connection tracking. The agent has its own nftables tables or iptables-legacy chains and replaces each atomically.
+ * realserver. The interface also covers the rules for source NAT, blocked clients, connection sync, connection tracking
+ * and refusals. The agent has its own nftables tables or iptables-legacy chains and replaces each atomically.
  */
 import type { Address } from '../../model/address.ts';
 import type { BlockRules } from '../wire/block.ts';
@@ -39,6 +39,12 @@ export interface SyncChannel {
   readonly port: number;
 }
 
+/** A TCP reset or an ICMP "port unreachable" that the director itself sends from a VIP. */
+export interface Refusal {
+  readonly vip: Address;
+  readonly kind: 'reset' | 'unreachable';
+}
+
 export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
@@ -59,6 +65,8 @@ export interface Firewall {
   readonly syncEchoes: RuleGroup<SyncChannel>;
   /** The rules that keep requests out of connection tracking. */
   readonly untracked: RuleGroup<ListenerMatch>;
+  /** The rules that keep a MASTER that is cut off from refusing clients. */
+  readonly refusals: RuleGroup<Refusal>;
 }
 
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {

@@ -31,6 +31,12 @@ import {
   IPTABLES_NOTRACK_CHAIN,
   NFT_NOTRACK_TABLE,
 } from './notrack-scripts.ts';
+import {
+  buildIptablesRefusalScript,
+  buildNftRefusalScript,
+  IPTABLES_REFUSAL_CHAIN,
+  NFT_REFUSAL_TABLE,
+} from './refusal-scripts.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
 import { buildIptablesNatScript, buildNftNatScript, getNftNatTable, IPTABLES_NAT_CHAIN } from './source-nat-scripts.ts';
 import {
@@ -45,8 +51,9 @@ const NAT_OPERATION = 'manage source NAT rules with';
 const ECHO_OPERATION = 'manage the rule for connection sync with';
 const BLOCK_OPERATION = 'manage the rules for blocked clients with';
 const NOTRACK_OPERATION = 'exempt DR and TUN services from connection tracking with';
+const REFUSAL_OPERATION = 'manage the rules for a cut-off MASTER with';
 
-interface Backend extends Pick<Firewall, 'sourceNat' | 'blocks' | 'syncEchoes' | 'untracked'> {
+interface Backend extends Pick<Firewall, 'sourceNat' | 'blocks' | 'syncEchoes' | 'untracked' | 'refusals'> {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
    * Returns the rules in order. An undefined item stands for a rule that another program added.
@@ -69,6 +76,7 @@ export function openFirewall(): Firewall {
     blocks: deferGroup(async () => (await backend()).blocks),
     syncEchoes: deferGroup(async () => (await backend()).syncEchoes),
     untracked: deferGroup(async () => (await backend()).untracked),
+    refusals: deferGroup(async () => (await backend()).refusals),
   };
 }
 
@@ -119,6 +127,7 @@ const nftables: Backend = {
   },
   syncEchoes: createNftGroup(NFT_ECHO_TABLE, ECHO_OPERATION, buildNftEchoScript),
   untracked: createNftGroup(NFT_NOTRACK_TABLE, NOTRACK_OPERATION, buildNftNotrackScript),
+  refusals: createNftGroup(NFT_REFUSAL_TABLE, REFUSAL_OPERATION, buildNftRefusalScript),
 };
 
 /** Returns a group that has a table of its own, with one line for each rule. */
@@ -197,6 +206,9 @@ function openIptables(): Backend {
       NOTRACK_OPERATION,
       buildIptablesNotrackScript,
       ({ address }) => getFamily(address),
+    ),
+    refusals: createIptablesGroup(IPTABLES_REFUSAL_CHAIN, REFUSAL_OPERATION, buildIptablesRefusalScript, ({ vip }) =>
+      getFamily(vip),
     ),
   };
 }

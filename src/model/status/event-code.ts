@@ -134,6 +134,8 @@ export const EVENT_CODES = {
   'vrrp.holds_read_failed': 'The agent could not read the saved holds, which keep this director from becoming MASTER.',
   'vrrp.process_down': 'The VRRP process is not responding.',
   'vrrp.process_up': 'The VRRP process is responding.',
+  'vrrp.refusal_rules_failed':
+    'The firewall rules that keep a cut-off MASTER from refusing clients could not be installed or removed.',
   'vrrp.relay_ended': 'This director stopped forwarding connections to the previous MASTER.',
   'vrrp.relay_started':
     'This director started forwarding connections that are not in its IPVS table to the previous MASTER.',

@@ -46,6 +46,17 @@ export class FakeFirewall implements Firewall {
     count: async (listeners) => listeners.length,
   };
 
+  refusalRules: readonly unknown[] = [];
+
+  readonly refusals: Firewall['refusals'] = {
+    apply: async (rules) => {
+      if (this.failure === undefined) this.refusalRules = rules;
+      return this.failure;
+    },
+    list: async () => this.refusalRules.map((rule) => JSON.stringify(rule)),
+    count: async (rules) => rules.length,
+  };
+
   #onDeletion = () => {};
 
   get blocked(): string[] {

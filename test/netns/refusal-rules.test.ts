@@ -1,0 +1,27 @@
+/** Tests the rules that keep a cut-off MASTER from refusing clients, with real packets. */
+import { userInfo } from 'node:os';
+import { describe, it } from 'vitest';
+import { quote } from '../../src/controller/transport/shell/quote.ts';
+import { startFirewalledDirector } from './firewall/firewalled-director.ts';
+
+const PROGRAM = [process.execPath, `${import.meta.dirname}/firewall/refusal-program.ts`].map(quote).join(' ');
+/** The answers of an open TCP port, a closed TCP port and a closed UDP port. */
+const [NORMAL, GUARDED] = ['served refused refused', 'served silent silent'];
+
+describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER', () => {
+  it.for(['nftables', 'iptables-legacy'])(
+    'drop only the refusals from its VIPs with %s',
+    { timeout: 300_000 },
+    async (backend, { expect, onTestFinished }) => {
+      const director = await startFirewalledDirector();
+      onTestFinished(director.stop);
+      if (backend !== 'nftables') await director.sh('rm /usr/sbin/nft');
+      expect(JSON.parse((await director.sh(PROGRAM)).replace('RESULT ', ''))).toEqual({
+        isInstalled: true,
+        guarded: [GUARDED, GUARDED, NORMAL],
+        restarted: [NORMAL, NORMAL, NORMAL],
+        destroyed: [NORMAL, NORMAL, NORMAL],
+      });
+    },
+  );
+});
