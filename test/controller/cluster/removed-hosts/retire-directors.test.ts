@@ -67,7 +67,9 @@ describe('a removed director', () => {
     let nowMs = 0;
     const spies = [
       vi.spyOn(SYSTEM_POLL_CLOCK, 'now').mockImplementation(() => nowMs),
-      vi.spyOn(SYSTEM_POLL_CLOCK, 'pause').mockImplementation(async (ms) => void (nowMs += 10 * ms)),
+      vi.spyOn(SYSTEM_POLL_CLOCK, 'pause').mockImplementation(async (ms) => {
+        nowMs += 10 * ms;
+      }),
     ];
     for (const spy of spies) onTestFinished(() => spy.mockRestore());
     lb2.onYield = () => {
