@@ -4,7 +4,8 @@
  * settings are saved in the lab directory, so that delay and loss can be combined and `lvsctl lab heal` can remove
  * them.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runScript } from './exec.ts';
 import { getInterfaceName, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
@@ -93,5 +94,8 @@ function getImpairmentsPath(paths: LabPaths): string {
 }
 
 async function writeImpairments(paths: LabPaths, all: readonly Impairment[]): Promise<void> {
-  await writeFile(getImpairmentsPath(paths), JSON.stringify(all));
+  // Two machines can be powered off at once, and neither call may read a half-written file.
+  const temporary = `${getImpairmentsPath(paths)}.${randomUUID()}`;
+  await writeFile(temporary, JSON.stringify(all));
+  await rename(temporary, getImpairmentsPath(paths));
 }
