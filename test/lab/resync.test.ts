@@ -89,6 +89,7 @@ describe('a director that returns', () => {
   const lab = labForTests({ fresh: true, directorMemoryMib: 512 });
   const { run, applyChanged, waitForMaster } = createCommands(lab, 'resync/dr-and-nat');
   const isolate = (director) => Promise.all(['front', 'back'].map((network) => cutLink(lab(), director, network)));
+  const readMac = (director, device) => sh(lab(), director, `cat /sys/class/net/${device}/address`);
   const countTransitions = async (director) =>
     (await readState(lab(), director)).vrrp.instances.map(({ transitions }) => transitions);
 
@@ -126,14 +127,15 @@ describe('a director that returns', () => {
     await isolate('lb1');
     await reboot(lab(), 'lb1');
     const forward = async () => {
-      const mac = await sh(lab(), 'lb1', 'cat /sys/class/net/eth1/address');
-      // The result of a race between two ARP replies, which lb1 wins about every second time.
-      const pins = Object.values(URLS).map(
-        (url) => `ip neigh replace ${new URL(url).hostname} lladdr ${mac} nud reachable dev eth1`,
-      );
-      const { at, vrrp } = await readState(lab(), 'lb1');
-      await sleep(1_000 - ((at - vrrp.instances[0].since) % 1_000));
-      await sh(lab(), 'client', pins.join('; '));
+      // The result of a race between two ARP replies, which either director can win.
+      for (const [host, device, addresses] of [
+        ['web1', 'eth2', ['10.77.2.1']],
+        ['client', 'eth1', ['10.77.1.140', '10.77.1.141']],
+      ]) {
+        const mac = await readMac('lb1', device);
+        const pins = addresses.map((vip) => `ip neigh replace ${vip} lladdr ${mac} nud reachable dev ${device}`);
+        await sh(lab(), host, pins.join('; '));
+      }
       await heal(lab(), 'lb1');
     };
     const isTimeToForward = async () => {
@@ -142,7 +144,8 @@ describe('a director that returns', () => {
     };
     // A request that lb1 ignores is repeated by TCP after 1 and 3 seconds.
     await expectLb2ToKeepServing(isTimeToForward, { timeoutMs: 5_000, forward });
-    expect(await sh(lab(), 'lb1', 'iptables-legacy-save')).not.toContain('LVS-AGENT-REFUSAL');
+    expect(await sh(lab(), 'web1', 'ip neigh show 10.77.2.1')).toContain(await readMac('lb2', 'eth2'));
+    await expect.poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT).not.toContain('LVS-AGENT-REFUSAL');
   });
 
   it('does so too if it was cut off as BACKUP', LONG, async () => {

@@ -45,10 +45,10 @@ export class RefusalGuard {
   update(): void {
     const { clock, reports, failsAllChecks } = this.#options;
     const nowMs = clock.now();
-    const lowered = reports().filter(({ loweredPriority }) => loweredPriority !== undefined);
-    if (lowered.length > 0 && failsAllChecks()) this.#cutOffAtMs = nowMs;
-    // A check can pass before the other MASTER has advertised.
-    const guarded = lowered.filter((own) => nowMs - this.#cutOffAtMs < GRACE_INTERVALS * own.advertIntervalMs);
+    const holders = reports().filter((own) => isLowered(own) || own.lameDuckUntil !== undefined);
+    if (holders.some(isLowered) && failsAllChecks()) this.#cutOffAtMs = nowMs;
+    // A check can pass before the other MASTER has advertised, and clients follow its announcement a little later.
+    const guarded = holders.filter((own) => nowMs - this.#cutOffAtMs < GRACE_INTERVALS * own.advertIntervalMs);
     const isRetryDue = this.#error !== null && nowMs >= this.#retryAtMs;
     const vips = guarded.flatMap((own) => own.vips.flatMap((vip) => parseAddress(vip) ?? []));
     if (!this.#isStopped && (isRetryDue || vips.join() !== this.#written)) void this.#write(vips);
@@ -73,4 +73,8 @@ export class RefusalGuard {
       this.#error = error;
     });
   }
+}
+
+function isLowered({ loweredPriority }: InstanceReport): boolean {
+  return loweredPriority !== undefined;
 }

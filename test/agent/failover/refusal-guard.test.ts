@@ -15,7 +15,12 @@ function createDirector() {
     journal: { log: (_level, code) => log.push(code) },
     firewall,
     reports: () => [
-      instanceReport({ vips: [VIP], advertIntervalMs: 1_000, loweredPriority: world.loweredPriority }),
+      instanceReport({
+        vips: [VIP],
+        advertIntervalMs: 1_000,
+        loweredPriority: world.loweredPriority,
+        lameDuckUntil: world.lameDuckUntil,
+      }),
       instanceReport({ vips: ['10.77.1.200'] }),
     ],
     failsAllChecks: () => world.failsAllChecks,
@@ -45,6 +50,13 @@ describe('a MASTER', () => {
     const { run } = createDirector();
     expect(await run(5, { loweredPriority: 11 })).toEqual([]);
     expect(await run(5, { loweredPriority: undefined, failsAllChecks: true })).toEqual([]);
+  });
+
+  it('keeps the rules for three intervals as a lame duck, which still has the VIPs', async () => {
+    const { run } = createDirector();
+    await run(1, CUT_OFF);
+    expect(await run(2, { loweredPriority: undefined, lameDuckUntil: 600_000 })).toEqual([VIP]);
+    expect(await run(1)).toEqual([]);
   });
 
   it('removes the rules when it steps down', async () => {

@@ -192,6 +192,8 @@ export type InstanceEvent =
    * connections.
    */
   | { readonly type: 'silence'; readonly cause: string }
+  /** Another member of the sync group has kept its role against a second MASTER. */
+  | { readonly type: 'reclaim' }
   /** Stops serving old connections after a hand-over, because none remain or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }
   /** The supervisor has set up the forwarding of existing connections to the old MASTER (see {@link Relay}). */

@@ -86,9 +86,26 @@ export function reclaim(instance: Instance, nowMs: number): Step {
   if (reclaimedMs !== null && nowMs < reclaimedMs + Math.max(afterMs, advertIntervalMs)) {
     // A prompt second advertisement is the loser's final one. Its announcement may have arrived after ours.
     const isFinal = nowMs - reclaimedMs < ANSWER_WAIT_MS && instance.reclaimAtMs === reclaimedMs + afterMs;
-    return { instance: { ...instance, reclaimAtMs }, effects: isFinal ? [announce(instance, 1)] : [] };
+    return {
+      instance: { ...instance, reclaimAtMs },
+      effects: isFinal && !instance.awaitsAnswer ? [announce(instance, 1)] : [],
+    };
   }
-  return { instance: { ...instance, reclaimedMs: nowMs, reclaimAtMs }, effects: [announce(instance, count)] };
+  return announceReclaim({ ...instance, reclaimedMs: nowMs }, nowMs);
+}
+
+/** It leaves `reclaimedMs` alone, so that the instance still answers at once if it sees the second MASTER itself. */
+export function onGroupReclaim(instance: Instance, _event: EventOf<'reclaim'>, nowMs: number): Step {
+  const isNeeded = instance.setup.garp.lowerPriority.count > 0 && instance.handingOver === null;
+  return isNeeded ? announceReclaim(instance, nowMs) : noEffects(instance);
+}
+
+function announceReclaim(instance: Instance, nowMs: number): Step {
+  const { count, afterMs } = instance.setup.garp.lowerPriority;
+  const next = { ...instance, reclaimAtMs: nowMs + afterMs };
+  // A unicast advertisement can be old, because it has waited for ARP. A newer one with a normal priority may follow.
+  if (instance.lowersPriority) return noEffects(postponeAnnouncement(next, count, nowMs));
+  return { instance: next, effects: [announce(instance, count)] };
 }
 
 /**

@@ -18,7 +18,7 @@ import type { Router, RouterEvent, RouterStep } from './router-state.ts';
 import { type RouterMaps, RouterTable } from './router-table.ts';
 import { checkStaleMaster, forgetStaleMastersOfOtherStates, recordMasterClaim } from './stale-master.ts';
 import { nextDeadlineMs } from './state-machine.ts';
-import { alignSyncGroups, handOverGroup } from './sync-group.ts';
+import { alignSyncGroups, handOverGroup, reclaimForGroup } from './sync-group.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -88,9 +88,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       draft.dispatchToAll({ type: 'time' });
       break;
     case 'advertisement':
-      draft.staleMasters.delete(event.instance);
-      if (stopProbing(draft, event.instance)) applyTracking(draft); // Stopping the probes opens the gate, which must happen before the advertisement is handled.
-      draft.dispatch(event.instance, event);
+      onAdvertisement(draft, event);
       break;
     case 'claim':
       onClaim(draft, event);
@@ -167,4 +165,13 @@ function stop(draft: RouterDraft, release: boolean): void {
   const cause = release ? 'stopped' : 'restarting';
   for (const { setup, state } of draft.list())
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release, cause, awaitSuccessor: release });
+}
+
+function onAdvertisement(draft: RouterDraft, event: Extract<RouterEvent, { type: 'advertisement' }>): void {
+  draft.staleMasters.delete(event.instance);
+  // Stopping the probes opens the gate, which must happen before the advertisement is handled.
+  if (stopProbing(draft, event.instance)) applyTracking(draft);
+  const before = draft.get(event.instance);
+  draft.dispatch(event.instance, event);
+  reclaimForGroup(draft, before);
 }

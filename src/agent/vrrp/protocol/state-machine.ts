@@ -38,6 +38,7 @@ import { onRelayReady } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, InstanceEvent, InstanceStateName, Step } from './instance-state.ts';
 import {
   demoteMaster,
+  onGroupReclaim,
   onMasterAdvertisement,
   onMasterTimer,
   reclaim,
@@ -67,6 +68,7 @@ type Handlers = {
 const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'hand-over': noEffects,
   silence: noEffects,
+  reclaim: noEffects,
   'go-on': noEffects,
   'relay-ready': noEffects,
   'end-lame-duck': noEffects,
@@ -122,6 +124,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     demote: demoteMaster,
     'hand-over': onHandOverRequest,
     silence: onGroupTakenOver,
+    reclaim: onGroupReclaim,
     'go-on': onHandOverCancelled,
     'addresses-removed': restoreRemovedAddresses,
     setup: reconfigureInstance,

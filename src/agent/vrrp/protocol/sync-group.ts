@@ -35,6 +35,24 @@ export function handOverGroup(draft: RouterDraft, name: string, cause = 'manual 
 }
 
 /**
+ * Makes the other members announce their VIPs too, if an instance has just done so against a second MASTER. That
+ * MASTER's whole group steps down at once, and a final unicast advertisement is lost if ARP has no answer yet.
+ * @param before - the instance before it has received the advertisement
+ */
+export function reclaimForGroup(draft: RouterDraft, before: Instance | undefined): void {
+  if (before === undefined || before.setup.syncGroup === null) return;
+  const after = draft.get(before.setup.name);
+  if (after === undefined || !beginsReclaim(before, after)) return;
+  for (const { setup, reclaimAtMs } of draft.list())
+    if (setup.syncGroup === before.setup.syncGroup && reclaimAtMs === null)
+      draft.dispatch(setup.name, { type: 'reclaim' });
+}
+
+function beginsReclaim(before: Instance, after: Instance): boolean {
+  return before.reclaimAtMs === null && after.reclaimAtMs !== null;
+}
+
+/**
  * Returns a function that gives the state of an instance's VIPs in the kernel at start-up, adjusted for the instance's
  * sync group. If any member of the group is still MASTER, all members start as MASTER. This includes a member that is
  * new or has lost its VIP.
@@ -51,14 +69,15 @@ export function adjustFoundStates(
 }
 
 /**
- * Whether a member has changed in a way that {@link alignSyncGroups} may have to act on. It lists what `demoteGroup`
- * and `promoteGroup` read.
+ * Whether a member has changed in a way that its group may have to act on. It lists what `demoteGroup`, `promoteGroup`
+ * and `reclaimForGroup` read.
  */
 export function concernsGroup(before: Instance, after: Instance): boolean {
   return (
     before.state !== after.state ||
     before.handingOver !== after.handingOver ||
     isReady(before) !== isReady(after) ||
+    beginsReclaim(before, after) ||
     (before.lameDuck === null && after.lameDuck !== null)
   );
 }

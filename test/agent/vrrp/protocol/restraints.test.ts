@@ -83,6 +83,18 @@ describe('an unproven instance', () => {
     expect(effects.flatMap(({ type, rounds }) => (type === 'announce' ? rounds : []))).toEqual([5, 5]);
   });
 
+  it('announces nothing if an old advertisement with a lower priority arrives just before a current one', () => {
+    const countAfter = (...priorities) => {
+      const router = new TestRouter().restrain(UNPROVEN).until(DOWN + 10_000);
+      const before = router.effects.length;
+      for (const priority of priorities) router.receive(priority).until(router.nowMs + 5);
+      const effects = router.until(router.nowMs + 1_000).effects.slice(before);
+      return effects.flatMap(({ type, rounds }) => (type === 'announce' ? rounds : []));
+    };
+    expect(countAfter(10, 10, 100)).toEqual([]);
+    expect(countAfter(10, 10)).toEqual([5]);
+  });
+
   it('wins against another unproven one, and against any lower priority once it is proven', () => {
     const router = new TestRouter().restrain(UNPROVEN).until(DOWN).receive(10).restrain().receive(100);
     expect([router.state, router.priorities]).toEqual(['MASTER', [11, 110]]);

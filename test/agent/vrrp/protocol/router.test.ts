@@ -248,6 +248,12 @@ describe('the hand-over of a sync group', () => {
     expect([getInstance('public').yielded, getInstance('inside').yielded]).toEqual([true, true]);
   });
 
+  it('makes all members announce if one keeps its role against a second MASTER', () => {
+    const { dispatch } = startAsMaster();
+    expect(dispatch(advertEvent('public', 11), 100)).toEqual(['send public', 'announce public', 'announce inside']);
+    expect(dispatch(advertEvent('inside', 11), 900)).toEqual(['send inside', 'announce inside']);
+  });
+
   it('leaves all members MASTER if no peer takes over', () => {
     const { dispatch, getInstance } = startAsMaster();
     dispatch({ type: 'yield', instance: 'public' }, 100);
