@@ -93,6 +93,7 @@ export class StateCollector {
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...holdManager.peerSync.alarms(),
       ...this.#components.resync.alarms,
+      ...this.#components.refusalGuard.alarms,
       ...keyRotation.alarms(),
       ...stepDown.deferrals.map(
         ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,

@@ -14,6 +14,7 @@ import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { GRACE_INTERVALS } from './isolation-tracker.ts';
 
+/** How often a failed write is retried, and installed rules are checked. */
 const RETRY_MS = 10_000;
 
 export interface RefusalGuardOptions {
@@ -41,6 +42,10 @@ export class RefusalGuard {
     this.#rules = new ListedRules(options.firewall.refusals);
   }
 
+  get alarms(): string[] {
+    return this.#error === null ? [] : [this.#error];
+  }
+
   /** Call this about once a second, and after VRRP transitions. */
   update(): void {
     const { clock, reports, failsAllChecks } = this.#options;
@@ -49,8 +54,8 @@ export class RefusalGuard {
     if (holders.some(isLowered) && failsAllChecks()) this.#cutOffAtMs = nowMs;
     // A check can pass before the other MASTER has advertised, and clients follow its announcement a little later.
     const guarded = holders.filter((own) => nowMs - this.#cutOffAtMs < GRACE_INTERVALS * own.advertIntervalMs);
-    const isRetryDue = this.#error !== null && nowMs >= this.#retryAtMs;
     const vips = guarded.flatMap((own) => own.vips.flatMap((vip) => parseAddress(vip) ?? []));
+    const isRetryDue = (this.#error !== null || vips.length > 0) && nowMs >= this.#retryAtMs;
     if (!this.#isStopped && (isRetryDue || vips.join() !== this.#written)) void this.#write(vips);
   }
 

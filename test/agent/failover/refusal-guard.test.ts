@@ -74,12 +74,21 @@ describe('a MASTER', () => {
     expect(await run(1)).toEqual([]);
   });
 
-  it('logs a failure once, and retries', async () => {
-    const { firewall, log, run } = createDirector();
+  it('restores the rules if another program removes them', async () => {
+    const { firewall, run } = createDirector();
+    await run(1, CUT_OFF);
+    firewall.refusalRules = [];
+    expect(await run(10)).toEqual([VIP]);
+  });
+
+  it('logs a failure once, and raises an alarm until a retry succeeds', async () => {
+    const { guard, firewall, log, run } = createDirector();
     firewall.failure = new Error('nft timed out');
     expect(await run(25, CUT_OFF)).toEqual([]);
+    expect(guard.alarms).toEqual(['nft timed out']);
     firewall.failure = undefined;
     expect(await run(10)).toEqual([VIP]);
+    expect(guard.alarms).toEqual([]);
     expect(log).toEqual(['vrrp.refusal_rules_failed']);
   });
 });
