@@ -36,6 +36,8 @@ export class FakeMaintenanceCluster {
   /** The failures that the verification finds, by host. The key `cluster` is for the verification at the end. */
   readonly faults = new Map<string, string>();
   master = 'lb1';
+  /** The resyncs that lb2 reports once it is MASTER. */
+  successorResyncs: AgentState['resync'] = undefined;
   /** The result of the work by host. The default is success. */
   readonly ends = new Map<string, WorkResult>();
   readonly finished = new Set<string>();
@@ -157,6 +159,7 @@ export class FakeMaintenanceCluster {
           instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null })],
         },
         checks,
+        resync: director === 'lb2' && state === 'MASTER' ? this.successorResyncs : undefined,
         overrides: this.overrides,
       },
     );

@@ -245,6 +245,18 @@ describe('maintenance of directors', () => {
     expect(masters).toEqual(['web1 while lb1 is MASTER', 'lb2 while lb1 is MASTER', 'lb1 while lb2 is MASTER']);
   });
 
+  it.each([
+    [120_000, 2],
+    [null, 15],
+  ])('does no work while the successor copies the table, with a timeout of %s ms', async (timeoutMs, minutes) => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.successorResyncs = [{ director: 'lb1', state: 'running', problem: null, copied: 5, size: 10 }];
+    const { stop } = await cluster.maintain(['lb1'], { timeoutMs });
+    expect(stop?.why).toContain('lb2 is still copying the connection table of lb1');
+    expect(cluster.log.filter((line) => line.startsWith('work'))).toEqual([]);
+    expect(Math.floor(cluster.nowMs / 60_000)).toBe(minutes);
+  });
+
   it('requires every director to respond', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.unresponsive.add('lb2');

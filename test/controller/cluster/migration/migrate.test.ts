@@ -15,12 +15,14 @@ import { MigrationPair, type Name } from './migration-pair.ts';
 vi.hoisted(() => vi.resetModules());
 afterAll(() => void vi.resetModules());
 
+const handOverResult = vi.hoisted(() => vi.fn(() => ({})));
+
 // The hand-over waits on real timers and has its own tests.
 vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async (original) => ({
   ...(await original()),
   handOver: async ({ move, directors }) => {
     await directors.get(move.from)?.post('/v1/yield', { instance: move.instances[0] });
-    return { outcome: 'done', seconds: 0, left: 0, lost: 0 } as const;
+    return { outcome: 'done', seconds: 0, left: 0, lost: 0, ...handOverResult() } as const;
   },
 }));
 
@@ -116,6 +118,17 @@ describe('migrating the MASTER', () => {
     expect(await pair.migrate(holder, true)).toBe('done');
     expect(pair.owner).toBe(other);
     expect(pair.owners).not.toContain(null);
+  });
+
+  it('keeps the agent running on rollback while the successor copies its connection table', async () => {
+    const pair = new MigrationPair();
+    await pair.migrate('lb1');
+    await pair.migrate('lb2');
+    const holder = pair.owner!;
+    handOverResult.mockReturnValueOnce({ resyncing: true });
+    expect(await pair.migrate(holder, true)).toBe('failed');
+    expect(daemons(pair)).toEqual(['lvs-agent', 'lvs-agent']);
+    expect(await pair.migrate(holder, true)).toBe('done');
   });
 });
 
