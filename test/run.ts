@@ -88,7 +88,8 @@ if (unknown.length > 0) {
   process.exit(5);
 }
 
-console.log(`seed ${seed} (set LVSCTL_TEST_SEED=${seed} to repeat this run)`);
+const seedLine = `seed ${seed} (set LVSCTL_TEST_SEED=${seed} to repeat this run)`;
+console.log(seedLine);
 const summaries: Summary[] = [];
 const stepLines: string[] = [];
 
@@ -102,5 +103,5 @@ for (const [name, runStep] of Object.entries(STEPS).filter(([step]) => isSelecte
 }
 
 const total = addSummaries(summaries);
-console.log(['', ...stepLines, '', ...formatLists(total), '', formatCounts(total)].join('\n'));
+console.log(['', seedLine, ...stepLines, '', ...formatLists(total), '', formatCounts(total)].join('\n'));
 process.exitCode = total.failed.length === 0 && total.passed > 0 ? 0 : 1;

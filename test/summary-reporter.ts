@@ -17,6 +17,7 @@ function toFileResult(module: TestModule): FileResult {
     mayRetry: Boolean(test.options.retry),
     wasRetried: (test.diagnostic()?.retryCount ?? 0) > 0,
     retryReason: test.meta().retryReason ?? null,
+    errors: (test.result().errors ?? []).map(({ message }) => message ?? ''),
   }));
   return { file: module.relativeModuleId, hasFailed: module.state() === 'failed', tests };
 }

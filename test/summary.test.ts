@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type FileResult, formatCounts, formatLists, summarizeRun, type TestResult } from './summary.ts';
 
 function result(state: TestResult['state'], change: Partial<TestResult> = {}): TestResult {
-  return { title: state, state, mayRetry: false, wasRetried: false, retryReason: null, ...change };
+  return { title: state, state, mayRetry: false, wasRetried: false, retryReason: null, errors: [], ...change };
 }
 
 function file(hasFailed: boolean, ...states: TestResult['state'][]): FileResult {
@@ -35,6 +35,13 @@ it('lists skipped tests, and retried tests with their reason', () => {
     'Retried: 1',
     '  a.test.ts > passed (asserts a timer)',
     'Failed: none',
+  ]);
+});
+
+it('quotes the start of the error of a failed test', () => {
+  const failed = result('failed', { errors: ['Property failed\n{ seed: 7 }\n\nCounterexample: [1]\nShrunk\nHint'] });
+  expect(summarizeRun([{ ...file(true), tests: [failed] }], 1).failed).toEqual([
+    'a.test.ts > failed\n    Property failed\n    { seed: 7 }\n    Counterexample: [1]\n    Shrunk',
   ]);
 });
 

@@ -6,6 +6,8 @@ export interface TestResult {
   readonly mayRetry: boolean;
   readonly wasRetried: boolean;
   readonly retryReason: string | null;
+  /** The messages of a failed test's errors. */
+  readonly errors: readonly string[];
 }
 
 export interface FileResult {
@@ -14,7 +16,7 @@ export interface FileResult {
   readonly tests: readonly TestResult[];
 }
 
-/** The lists hold one line per test. */
+/** The lists hold one entry per test. */
 export interface Summary {
   readonly passed: number;
   readonly failed: readonly string[];
@@ -45,17 +47,23 @@ function summarizeFile({ file, hasFailed, tests }: FileResult): Summary {
   return hasFailed && summary.failed.length === 0 ? { ...summary, failed: [file] } : summary;
 }
 
-function summarizeTest(file: string, { title, state, mayRetry, wasRetried, retryReason }: TestResult): Summary {
+function summarizeTest(file: string, { title, state, mayRetry, wasRetried, retryReason, errors }: TestResult): Summary {
   const name = `${file} > ${title}`;
   if (mayRetry && retryReason === null) {
     return { ...EMPTY_SUMMARY, failed: [`${name} (allows a retry without a reason; use retryBecause)`] };
   }
   return {
     passed: state === 'passed' ? 1 : 0,
-    failed: state === 'failed' ? [name] : [],
+    failed: state === 'failed' ? [[name, ...errors.flatMap(quoteError)].join('\n')] : [],
     skipped: state === 'skipped' || state === 'pending' ? [name] : [],
     retried: wasRetried ? [`${name} (${retryReason})`] : [],
   };
+}
+
+/** A CI service may keep only the end of the output. These lines hold a property test's seed and counterexample. */
+function quoteError(message: string): string[] {
+  const lines = message.split('\n').filter((line) => line !== '');
+  return lines.slice(0, 4).map((line) => `    ${line.slice(0, 2000)}`);
 }
 
 export function formatCounts({ passed, failed, skipped }: Summary): string {
