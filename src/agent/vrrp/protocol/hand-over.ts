@@ -129,9 +129,9 @@ export function checkHandOverTimeout(instance: Instance, nowMs: number): Step | 
   const plan = instance.handingOver;
   if (plan === null || nowMs < plan.deadlineMs) return undefined;
   const cause = `no peer took over within ${Math.round(nowMs - plan.sinceMs)} ms (${plan.cause})`;
-  if (plan.otherwise === 'let-go')
-    return chain(releaseAddresses(instance), (next) => leaveMaster(next, plan, nowMs, cause));
-  return cancelHandOver(instance, cause, nowMs);
+  if (plan.otherwise === 'go-on') return cancelHandOver(instance, cause, nowMs);
+  // The hand-over has outlasted master_down. Waiting for it again would delay a sync group that has just recovered.
+  return chain(releaseAddresses(instance), (next) => leaveMaster(next, plan, nowMs, cause, 0));
 }
 
 /** Cancels the hand-over and advertises the normal priority again. */
@@ -159,16 +159,20 @@ export function onMasterFaultsCleared(instance: Instance): Step {
   return noEffects({ ...instance, handingOver: { ...plan, towards: 'BACKUP', otherwise } });
 }
 
-/** Leaves the MASTER state. The instance enters the state in `plan.towards`, or BACKUP if `plan` is null. */
+/**
+ * Leaves the MASTER state. The instance enters the state in `plan.towards`, or BACKUP if `plan` is null.
+ * @param waitMs - how long a BACKUP waits for an advertisement, if not for master_down
+ */
 export function leaveMaster(
   instance: Instance,
   plan: Pick<HandingOver, 'towards' | 'yielded'> | null,
   nowMs: number,
   cause: string,
+  waitMs?: number,
 ): Step {
   const towards = plan?.towards ?? 'BACKUP';
   if (towards === 'BACKUP') {
-    return becomeBackup({ ...instance, yielded: plan?.yielded ?? instance.yielded }, nowMs, cause);
+    return becomeBackup({ ...instance, yielded: plan?.yielded ?? instance.yielded }, nowMs, cause, waitMs);
   }
   return becomeInactive(instance, towards, nowMs, towards === 'FAULT' ? instance.faults.join(', ') : cause);
 }

@@ -324,26 +324,30 @@ const REGRESSIONS: readonly Scenario[] = [
       { afterMs: 649, on: 'a', kind: 'cut', forMs: 0 },
     ],
   },
-  {
-    // The same sync group member fails on both directors in quick succession, and both recover at the same time.
-    count: 2,
-    ranks: 'unequal',
-    version: 2,
-    intervalMs: 100,
-    transport: 'unicast',
-    preempt: false,
-    preemptDelayMs: 0,
-    linkUpMs: 0,
-    isGroup: true,
-    noise: { lost: 0, doubled: 0, delayMs: 0 },
-    noiseSeed: 0,
-    faults: [
-      { afterMs: 2646, on: 'a', kind: 'cut', forMs: 0 },
-      { afterMs: 3996, on: 'a', kind: 'cut', forMs: 0 },
-      { afterMs: 3929, on: 'a', kind: 'link down', forMs: 0 },
-      { afterMs: 39, on: 'b', kind: 'link down', forMs: 0 },
-    ],
-  },
+  // The same sync group member fails on both directors in quick succession. Both recover at once, or just before the
+  // hand-over of the other member times out.
+  ...[0, 5021].map(
+    (downMs): Scenario => ({
+      count: 2,
+      ranks: 'unequal',
+      version: 2,
+      intervalMs: 100,
+      transport: 'unicast',
+      preempt: false,
+      preemptDelayMs: 0,
+      linkUpMs: 0,
+      isGroup: true,
+      noise: { lost: 0, doubled: 0, delayMs: 0 },
+      noiseSeed: 0,
+      faults: [
+        { afterMs: 2646, on: 'a', kind: 'cut', forMs: 0 },
+        { afterMs: 7329, on: 'a', kind: 'cut', forMs: 0 },
+        { afterMs: 3929, on: 'a', kind: 'link down', forMs: 0 },
+        { afterMs: 39, on: 'b', kind: 'link down', forMs: 0 },
+        { afterMs: downMs, on: 'a', kind: 'heal', forMs: 0 },
+      ],
+    }),
+  ),
 ];
 
 describe('directors under random faults', () => {
