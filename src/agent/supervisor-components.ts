@@ -139,6 +139,7 @@ export class Components {
     this.refusalGuard = new RefusalGuard({
       ...options,
       reports: () => this.vrrpClient.instances,
+      isUnproven: (instance) => this.restraints.isUnproven(instance),
       failsAllChecks: () => prober.failsAll,
     });
     this.keyRotation = new KeyRotator({

@@ -93,30 +93,59 @@ describe('a director that returns', () => {
   const countTransitions = async (director) =>
     (await readState(lab(), director)).vrrp.instances.map(({ transitions }) => transitions);
 
-  /** Lets lb1 become MASTER behind ports that do not forward, while lb2 gets new connections and requests. */
-  async function expectLb2ToKeepServing(isTimeToForward, { timeoutMs = 900, forward = () => heal(lab(), 'lb1') } = {}) {
-    await waitForMaster('lb2');
-    const transitions = await countTransitions('lb2');
+  /** Lets `away` become MASTER behind ports that do not forward, while the other gets new connections and requests. */
+  async function expectNoLoss(away, isTimeToForward, { winsArpRace = false } = {}) {
+    const serving = away === 'lb1' ? 'lb2' : 'lb1';
+    await waitForMaster(serving);
+    const transitions = await countTransitions(serving);
     const countLost = await openIdleConnections(lab(), URLS, 10);
     const busy = Object.values(URLS).map((url) => startLongLivedConnections(lab(), url, { freshSource: true }));
+    // A request that `away` ignores is repeated by TCP after 1 and 3 seconds.
+    const timeoutMs = winsArpRace ? 5_000 : 900;
     const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs, freshSource: true });
-    await waitForMaster('lb1');
+    await waitForMaster(away);
     await expect.poll(isTimeToForward, WAIT).toBe(true);
-    await forward();
-    await waitUntilReady(lab(), 'lb1');
+    await (winsArpRace ? healAndWinArpRace(away) : heal(lab(), away));
+    await waitUntilReady(lab(), away);
     const cut = await Promise.all(busy.map(async (load) => (await load.stop()).cutConnections));
-    const result = { idle: await countLost(), busy: cut, failed: (await requests.stop()).failed };
-    console.log(`lost: ${JSON.stringify(result)}; lb1: ${(await readState(lab(), 'lb1')).vrrp.instances[0].cause}`);
-    expect(result).toEqual({ idle: NONE_LOST, busy: [0, 0], failed: 0 });
-    expect(await countTransitions('lb2')).toEqual(transitions);
+    const result = { idle: await countLost(), busy: cut, failed: (await requests.stop()).causes };
+    console.log(`lost: ${JSON.stringify(result)}; ${away}: ${(await readState(lab(), away)).vrrp.instances[0].cause}`);
+    expect(result).toEqual({ idle: NONE_LOST, busy: [0, 0], failed: {} });
+    expect(await countTransitions(serving)).toEqual(transitions);
   }
+
+  /** The worst timing: the director's ARP replies win, and the next advertisement is a whole interval away. */
+  async function healAndWinArpRace(director) {
+    const onBoth = (command) => Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, command)));
+    await onBoth('iptables-legacy -I INPUT -p 112 -j DROP');
+    for (const [host, device, addresses] of [
+      ['web1', 'eth2', ['10.77.2.1']],
+      ['client', 'eth1', ['10.77.1.140', '10.77.1.141']],
+    ]) {
+      const mac = await readMac(director, device);
+      const pins = addresses.map((vip) => `ip neigh replace ${vip} lladdr ${mac} nud reachable dev ${device}`);
+      await sh(lab(), host, pins.join('; '));
+    }
+    await heal(lab(), director);
+    await onBoth('sleep 1; iptables-legacy -D INPUT -p 112 -j DROP');
+  }
+
+  it('resets no connection after it was cut off as the BACKUP with the lower priority', LONG, async () => {
+    await run('apply', '--yes');
+    await isolate('lb2');
+    const isTimeToForward = async () => {
+      const { at, checks } = await readState(lab(), 'lb2');
+      return checks.every(({ verdict, since }) => verdict === 'down' && at - since >= 3_000);
+    };
+    await expectNoLoss('lb2', isTimeToForward, { winsArpRace: true });
+  });
 
   it('leaves the role to the serving one if its switch ports forward 12 s late', LONG, async () => {
     await run('apply', '--yes');
     await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
     await isolate('lb1');
     await reboot(lab(), 'lb1');
-    await expectLb2ToKeepServing(async () => {
+    await expectNoLoss('lb1', async () => {
       const state = await readState(lab(), 'lb1');
       return state !== undefined && state.at - state.startedAt >= 12_000;
     });
@@ -126,36 +155,23 @@ describe('a director that returns', () => {
     await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
     await isolate('lb1');
     await reboot(lab(), 'lb1');
-    const forward = async () => {
-      // The result of a race between two ARP replies, which either director can win.
-      for (const [host, device, addresses] of [
-        ['web1', 'eth2', ['10.77.2.1']],
-        ['client', 'eth1', ['10.77.1.140', '10.77.1.141']],
-      ]) {
-        const mac = await readMac('lb1', device);
-        const pins = addresses.map((vip) => `ip neigh replace ${vip} lladdr ${mac} nud reachable dev ${device}`);
-        await sh(lab(), host, pins.join('; '));
-      }
-      await heal(lab(), 'lb1');
-    };
     const isTimeToForward = async () => {
       const state = await readState(lab(), 'lb1');
       return state !== undefined && state.at - state.startedAt >= 12_000;
     };
-    // A request that lb1 ignores is repeated by TCP after 1 and 3 seconds.
-    await expectLb2ToKeepServing(isTimeToForward, { timeoutMs: 5_000, forward });
+    await expectNoLoss('lb1', isTimeToForward, { winsArpRace: true });
     expect(await sh(lab(), 'web1', 'ip neigh show 10.77.2.1')).toContain(await readMac('lb2', 'eth2'));
     await expect.poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT).not.toContain('LVS-AGENT-REFUSAL');
   });
 
-  it('does so too if it was cut off as BACKUP', LONG, async () => {
+  it('does so too if it was cut off as the BACKUP with the higher priority', LONG, async () => {
     await isolate('lb1');
-    await expectLb2ToKeepServing(async () => (await readState(lab(), 'lb1')).vrrp.instances[0].loweredPriority === 11);
+    await expectNoLoss('lb1', async () => (await readState(lab(), 'lb1')).vrrp.instances[0].loweredPriority === 11);
   });
 
   it('does so too if its ports start to forward just before it repeats its announcement', LONG, async () => {
     await isolate('lb1');
-    await expectLb2ToKeepServing(async () => {
+    await expectNoLoss('lb1', async () => {
       const { at, vrrp } = await readState(lab(), 'lb1');
       // The repeat is due after 5 s. Neither director advertises in the last 0.5 s before it.
       await sleep(vrrp.instances[0].since + 4_650 - at);
@@ -171,7 +187,7 @@ describe('a director that returns', () => {
       await isolate('lb1');
       await Promise.all([powerOn(lab(), 'lb1'), powerOn(lab(), 'lb2')]);
       await expect.poll(() => sendRequests(lab(), URLS.nat, 4), WAIT).toEqual({ web1: 2, web2: 2 });
-      await expectLb2ToKeepServing(async () => !(await readState(lab(), 'lb2')).vrrp.instances[0].loweredPriority);
+      await expectNoLoss('lb1', async () => !(await readState(lab(), 'lb2')).vrrp.instances[0].loweredPriority);
     },
   );
 

@@ -3,7 +3,7 @@
  * answers ARP beside the MASTER that serves them, but knows none of their connections and has no healthy realserver.
  * Without a refusal, a client repeats its packet, which then reaches the other MASTER.
  *
- * A lowered priority alone is not enough: after a real crash, the client of a lost connection needs the reset.
+ * The health checks must fail too: after a real crash, the client of a lost connection needs the reset.
  */
 import { type Address, parseAddress } from '../../model/address.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
@@ -22,6 +22,8 @@ export interface RefusalGuardOptions {
   readonly journal: Journal;
   readonly firewall: Pick<Firewall, 'refusals'>;
   readonly reports: () => readonly InstanceReport[];
+  /** True if the instance has no sign yet that it can reach the network. */
+  readonly isUnproven: (instance: string) => boolean;
   /** True if this director has health checks, and none of them passes. */
   readonly failsAllChecks: () => boolean;
 }
@@ -48,10 +50,11 @@ export class RefusalGuard {
 
   /** Call this about once a second, and after VRRP transitions. */
   update(): void {
-    const { clock, reports, failsAllChecks } = this.#options;
+    const { clock, reports, isUnproven, failsAllChecks } = this.#options;
     const nowMs = clock.now();
-    const holders = reports().filter((own) => isLowered(own) || own.lameDuckUntil !== undefined);
-    if (holders.some(isLowered) && failsAllChecks()) this.#cutOffAtMs = nowMs;
+    const mayBeCutOff = ({ name, state }: InstanceReport): boolean => state === 'MASTER' && isUnproven(name);
+    const holders = reports().filter((own) => mayBeCutOff(own) || own.lameDuckUntil !== undefined);
+    if (holders.some(mayBeCutOff) && failsAllChecks()) this.#cutOffAtMs = nowMs;
     // A check can pass before the other MASTER has advertised, and clients follow its announcement a little later.
     const guarded = holders.filter((own) => nowMs - this.#cutOffAtMs < GRACE_INTERVALS * own.advertIntervalMs);
     const vips = guarded.flatMap((own) => own.vips.flatMap((vip) => parseAddress(vip) ?? []));
@@ -78,8 +81,4 @@ export class RefusalGuard {
       this.#error = error;
     });
   }
-}
-
-function isLowered({ loweredPriority }: InstanceReport): boolean {
-  return loweredPriority !== undefined;
 }

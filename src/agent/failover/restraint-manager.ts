@@ -18,6 +18,7 @@ export class RestraintManager {
   readonly #isolation = new IsolationTracker();
   /** The instances that preempt because of their configured priority. Others do so only if the MASTER has a failure. */
   #preempting: readonly string[] = [];
+  #unproven: ReadonlySet<string> = new Set();
   #advertsSinceMs: number | null = null;
   #lastSent = '';
 
@@ -31,6 +32,11 @@ export class RestraintManager {
       const own = speakers.find(({ director }) => director === stored?.self)?.priority ?? 0;
       return preempt && speakers.some(({ priority }) => priority < own) ? [name] : [];
     });
+  }
+
+  /** Whether the instance may be cut off from the network (isolation-tracker.ts). */
+  isUnproven(instance: string): boolean {
+    return this.#unproven.has(instance);
   }
 
   /** Returns the message for a new connection to the VRRP process. */
@@ -48,9 +54,8 @@ export class RestraintManager {
 
   #buildMessage(): ToVrrp {
     const inputs = this.#options.observe();
-    const restraints = new Map<string, Restraint>(
-      this.#isolation.update(inputs).map((name) => [name, { isUnproven: true }]),
-    );
+    this.#unproven = new Set(this.#isolation.update(inputs));
+    const restraints = new Map<string, Restraint>([...this.#unproven].map((name) => [name, { isUnproven: true }]));
     if (this.#awaitsResync(inputs))
       for (const name of this.#preempting) restraints.set(name, { ...restraints.get(name), isNonPreempting: true });
     return { type: 'restraints', restraints: Object.fromEntries(restraints) };

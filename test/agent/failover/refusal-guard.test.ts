@@ -6,10 +6,10 @@ import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 
 const VIP = '10.77.1.100';
-const CUT_OFF = { loweredPriority: 11, failsAllChecks: true };
+const CUT_OFF = { isUnproven: true, failsAllChecks: true };
 
 function createDirector() {
-  const [world, firewall, log] = [{ nowMs: 0, failsAllChecks: false }, new FakeFirewall(), []];
+  const [world, firewall, log] = [{ nowMs: 0, state: 'MASTER', failsAllChecks: false }, new FakeFirewall(), []];
   const guard = new RefusalGuard({
     clock: { now: () => world.nowMs },
     journal: { log: (_level, code) => log.push(code) },
@@ -18,11 +18,12 @@ function createDirector() {
       instanceReport({
         vips: [VIP],
         advertIntervalMs: 1_000,
-        loweredPriority: world.loweredPriority,
+        state: world.state,
         lameDuckUntil: world.lameDuckUntil,
       }),
-      instanceReport({ vips: ['10.77.1.200'] }),
+      instanceReport({ name: 'proven', state: 'MASTER', vips: ['10.77.1.200'] }),
     ],
+    isUnproven: (name) => name !== 'proven' && world.isUnproven,
     failsAllChecks: () => world.failsAllChecks,
   });
   /** Changes the world, and returns the guarded VIPs after some seconds. */
@@ -48,21 +49,21 @@ describe('a MASTER', () => {
 
   it('refuses clients after a real crash, and if only its realservers have failed', async () => {
     const { run } = createDirector();
-    expect(await run(5, { loweredPriority: 11 })).toEqual([]);
-    expect(await run(5, { loweredPriority: undefined, failsAllChecks: true })).toEqual([]);
+    expect(await run(5, { isUnproven: true })).toEqual([]);
+    expect(await run(5, { isUnproven: false, failsAllChecks: true })).toEqual([]);
   });
 
   it('keeps the rules for three intervals as a lame duck, which still has the VIPs', async () => {
     const { run } = createDirector();
     await run(1, CUT_OFF);
-    expect(await run(2, { loweredPriority: undefined, lameDuckUntil: 600_000 })).toEqual([VIP]);
+    expect(await run(2, { state: 'BACKUP', lameDuckUntil: 600_000 })).toEqual([VIP]);
     expect(await run(1)).toEqual([]);
   });
 
   it('removes the rules when it steps down', async () => {
     const { run } = createDirector();
     expect(await run(1, CUT_OFF)).toEqual([VIP]);
-    expect(await run(1, { loweredPriority: undefined })).toEqual([]);
+    expect(await run(1, { state: 'BACKUP' })).toEqual([]);
   });
 
   it('removes the rules of an earlier agent, and its own when it stops', async () => {
