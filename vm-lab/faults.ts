@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dropConnection, tryRun } from './exec.ts';
-import { HOSTS, type Host, isMachine, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
+import { type Host, isMachine, listHosts, type Machine, NETWORKS, type Network } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
 import { runInLab } from './namespace.ts';
 import { getBridgePort } from './network.ts';
@@ -55,7 +55,7 @@ export async function reflectMulticast(lab: Lab, host: Host, network: Network): 
 
 /** Undoes the network faults and resumes frozen machines: on one link, on one host, or in the whole lab. */
 export async function heal(lab: Lab, host?: Host, network?: Network): Promise<void> {
-  const hosts = host === undefined ? HOSTS : [host];
+  const hosts = host === undefined ? listHosts(lab) : [host];
   const networks = network === undefined ? NETWORKS : [network];
   await runFabricBatch(
     lab,
@@ -89,7 +89,7 @@ interface BridgePort {
 
 export async function listLinkFaults(lab: Lab): Promise<LinkFaults[]> {
   const ports: BridgePort[] = JSON.parse(await runInLab(lab.namespace, ['ip', '-n', 'fabric', '-d', '-j', 'link']));
-  return HOSTS.flatMap((host) =>
+  return listHosts(lab).flatMap((host) =>
     NETWORKS.flatMap((network) =>
       ports
         .filter(({ ifname }) => ifname === getBridgePort(host, network))

@@ -74,7 +74,7 @@ const RESTORE_LABELS = `! selinuxenabled || restorecon -R /etc/ssh /etc/hosts /e
 /**
  * The shell commands that disable generic receive offload (GRO). This is needed because the User-Mode Linux network
  * driver corrupts packets that GRO has merged when a director forwards them. The driver turns GRO on whenever an
- * interface comes up, so these commands must run last.
+ * interface comes up, so these commands must run last, and cannot leave that step to systemd-networkd.
  */
-const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ethtool -K $i gro off; done
+const DISABLE_GRO = `for i in ${NETWORKS.map(getInterfaceName).join(' ')}; do ip link set $i up; ethtool -K $i gro off; done
 `;

@@ -1,5 +1,5 @@
 /**
- * The hosts and addresses of the test lab: five VMs on three networks, plus a client, which is a network namespace on
+ * The hosts and addresses of the test lab: five or six VMs on three networks, plus a client, which is a network namespace on
  * the host computer. All lab addresses are defined here; the files in inventory/topologies use the same values.
  */
 
@@ -9,14 +9,24 @@ export const NETWORKS = ['mgmt', 'front', 'back'] as const;
 export type Network = (typeof NETWORKS)[number];
 
 export const MACHINES = ['lb1', 'lb2', 'web1', 'web2', 'web3'] as const;
-export type Machine = (typeof MACHINES)[number];
+/** The machines of a lab that was started with `--scale-out`. */
+export const ALL_MACHINES = ['lb1', 'lb2', 'lb3', 'web1', 'web2', 'web3'] as const;
+export type Machine = (typeof ALL_MACHINES)[number];
+
+export function listMachines({ scaleOut }: { readonly scaleOut: boolean }): readonly Machine[] {
+  return scaleOut ? ALL_MACHINES : MACHINES;
+}
+
+export function listHosts(lab: { readonly scaleOut: boolean }): readonly Host[] {
+  return [...listMachines(lab), 'client'];
+}
 
 /**
  * A host in the lab: either a virtual machine or the client, which is a network namespace. Every host can run commands
  * and can be disconnected from a network.
  */
 export type Host = Machine | 'client';
-export const HOSTS: readonly Host[] = [...MACHINES, 'client'];
+export const HOSTS: readonly Host[] = [...ALL_MACHINES, 'client'];
 
 export const PROFILES = ['default', 'hostile', 'stock'] as const;
 /**
@@ -26,7 +36,15 @@ export const PROFILES = ['default', 'hostile', 'stock'] as const;
  */
 export type Profile = (typeof PROFILES)[number];
 
-const LAST_OCTET: Readonly<Record<Host, number>> = { lb1: 11, lb2: 12, web1: 21, web2: 22, web3: 23, client: 254 };
+const LAST_OCTET: Readonly<Record<Host, number>> = {
+  lb1: 11,
+  lb2: 12,
+  lb3: 13,
+  web1: 21,
+  web2: 22,
+  web3: 23,
+  client: 254,
+};
 
 /** Returns the IPv4 address of a host on a network. All networks are /24. */
 export function getAddress(host: Host, network: Network): string {
@@ -86,7 +104,7 @@ export function isDirector(machine: Machine): boolean {
 }
 
 export function isMachine(name: string): name is Machine {
-  return MACHINES.some((machine) => machine === name);
+  return ALL_MACHINES.some((machine) => machine === name);
 }
 
 export function isProfile(name: string): name is Profile {
@@ -106,7 +124,7 @@ export function parseHost(name: string): Host {
  * @throws LabError if the name is unknown
  */
 export function parseMachine(name: string): Machine {
-  return parseName(MACHINES, name, 'machine');
+  return parseName(ALL_MACHINES, name, 'machine');
 }
 
 /**

@@ -1,15 +1,18 @@
 /**
  * Starts and stops a lab (`lvsctl lab up`, `lvsctl lab down`), including its image, namespaces, networks and machines.
  */
+
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { ROUTER_PACKAGES, startRouter } from './bgp-router.ts';
 import { writeSeed } from './first-boot-config-disk.ts';
 import { ensureHostPackages } from './host-packages.ts';
-import { MACHINES, type Machine } from './hosts-and-addresses.ts';
+import { listMachines, type Machine } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
 import { LabError } from './lab-error.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
-import { DEFAULT_SETTINGS, describeMismatch, type LabSettings, validateSettings } from './lab-settings.ts';
+import { DEFAULT_SETTINGS, describeMismatch, type LabSettings, requireHost, validateSettings } from './lab-settings.ts';
+import { buildWorkaround, listWorkaroundPackages } from './large-register-state-workaround.ts';
 import { closeNamespace, findNamespace, openNamespace, runInLab } from './namespace.ts';
 import { buildNetworkScript } from './network.ts';
 import type { Lab } from './open-running-lab.ts';
@@ -31,15 +34,21 @@ export interface UpOptions extends Partial<LabSettings> {
  * @throws LabError if the start fails; a partly created lab is removed
  */
 export async function startLab(paths: LabPaths, options: UpOptions): Promise<void> {
-  const { progress = SILENT_PROGRESS, machines = MACHINES, ...chosen } = options;
+  const { progress = SILENT_PROGRESS, machines: selected, ...chosen } = options;
   const settings = { ...DEFAULT_SETTINGS, ...chosen };
   validateSettings(settings);
+  const machines = selected ?? listMachines(settings);
+  for (const machine of machines) requireHost(settings, machine);
   const running = await findRunning(paths, settings);
   if (running !== undefined) {
     await bootMachines(running, machines, progress);
     return;
   }
-  await ensureHostPackages(progress, {}, settings.backend);
+  const packages = {
+    ...(settings.scaleOut && ROUTER_PACKAGES),
+    ...(settings.backend === 'uml' && (await listWorkaroundPackages())),
+  };
+  await ensureHostPackages(progress, packages, settings.backend);
   await checkPrerequisites(settings.backend, machines);
   const state = { ...settings, image: await ensureImage(progress, settings.backend) };
   await createLabDir(paths);
@@ -87,20 +96,24 @@ async function createLabDir(paths: LabPaths): Promise<void> {
 /** Creates the namespaces, the networks and the files of the machines. */
 async function createLab(paths: LabPaths, state: LabState): Promise<Lab> {
   const { profile, backend } = state;
-  for (const machine of MACHINES) await mkdir(getMachineDir(paths, machine));
-  const [namespace, keys] = await Promise.all([openNamespace(paths), generateKeys(paths)]);
-  const seeds = MACHINES.map((machine) =>
+  const machines = listMachines(state);
+  for (const machine of machines) await mkdir(getMachineDir(paths, machine));
+  const [namespace, keys] = await Promise.all([openNamespace(paths), generateKeys(paths, machines)]);
+  const seeds = machines.map((machine) =>
     writeSeed(
       { machine, profile, backend, hostKey: keys.hosts.get(machine) ?? '', loginKey: keys.login },
       getMachineDir(paths, machine),
     ),
   );
   await Promise.all([
-    runInLab(namespace, ['sh'], { input: buildNetworkScript(backend) }),
-    writeSshFiles(paths, namespace),
+    runInLab(namespace, ['sh'], { input: buildNetworkScript(backend, machines) }),
+    writeSshFiles(paths, namespace, machines),
+    backend === 'uml' && buildWorkaround(paths.folder),
     ...seeds,
   ]);
-  return { ...state, paths, namespace };
+  const lab = { ...state, paths, namespace };
+  if (state.scaleOut) await startRouter(lab);
+  return lab;
 }
 
 async function bootMachines(lab: Lab, machines: readonly Machine[], progress: ProgressReporter): Promise<void> {

@@ -13,9 +13,9 @@ import {
   getInterfaceName,
   getMacAddress,
   getMtu,
-  HOSTS,
   type Host,
   MACHINES,
+  type Machine,
   NETWORKS,
   type Network,
 } from './hosts-and-addresses.ts';
@@ -39,15 +39,15 @@ export function getMachineVeth(host: Host, network: Network): string {
  * because frames would otherwise lack checksums and exceed the MTU. Multicast snooping is disabled so that VRRP
  * advertisements pass without an IGMP querier.
  */
-export function buildNetworkScript(backend: Backend = 'uml'): string {
+export function buildNetworkScript(backend: Backend = 'uml', machines: readonly Machine[] = MACHINES): string {
   const bridges = NETWORKS.flatMap((network) => [
     `link add ${network} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
     `link set ${network} up`,
   ]);
-  const links = MACHINES.flatMap((machine) =>
+  const links = machines.flatMap((machine) =>
     NETWORKS.flatMap((network) => listLinkCommands(backend, machine, network)),
   );
-  const bridgePorts = HOSTS.flatMap((host) =>
+  const bridgePorts = [...machines, 'client' as const].flatMap((host) =>
     NETWORKS.map((network) => `link set ${getBridgePort(host, network)} master ${network} up`),
   );
   const client = NETWORKS.flatMap((network) => [

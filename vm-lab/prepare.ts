@@ -12,6 +12,7 @@ const NEEDED_BY_TESTS: PackageRequirements = {
   '/usr/aarch64-linux-gnu/include/stdio.h': 'libc6-dev-arm64-cross',
   keepalived: 'keepalived',
   '/usr/lib/frr/vrrpd': 'frr',
+  bird: 'bird2',
   sshd: 'openssh-server',
   ipvsadm: 'ipvsadm',
   nft: 'nftables',

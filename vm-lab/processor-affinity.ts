@@ -10,7 +10,7 @@ import { MACHINES, type Machine } from './hosts-and-addresses.ts';
 export async function chooseProcessor(lab: string, machine: Machine): Promise<number> {
   const status = await readFile('/proc/self/status', 'utf8');
   const allowed = parseProcessorList(/^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? '0');
-  return allowed[(crc32(lab) + MACHINES.indexOf(machine)) % allowed.length] ?? 0;
+  return allowed[(crc32(lab) + [...MACHINES, 'lb3'].indexOf(machine)) % allowed.length] ?? 0;
 }
 
 /** Parses a list such as `0-2,7` (cpuset(7)). */

@@ -21,18 +21,18 @@ export interface LabKeys {
 }
 
 /** Generates the login key and the host keys, and writes known_hosts. */
-export async function generateKeys(paths: LabPaths): Promise<LabKeys> {
+export async function generateKeys(paths: LabPaths, machines: readonly Machine[]): Promise<LabKeys> {
   const hostKey = (machine: Machine) => join(getMachineDir(paths, machine), 'host_key');
-  await Promise.all([generateKey(paths.key), ...MACHINES.map((machine) => generateKey(hostKey(machine)))]);
+  await Promise.all([generateKey(paths.key), ...machines.map((machine) => generateKey(hostKey(machine)))]);
   const lines = await Promise.all(
-    MACHINES.map(async (machine) => {
+    machines.map(async (machine) => {
       const [kind, key] = (await readFile(`${hostKey(machine)}.pub`, 'utf8')).split(' ');
       return `${machine},${getAddress(machine, 'mgmt')} ${kind} ${key}\n`;
     }),
   );
   await writeFile(paths.knownHosts, lines.join(''));
   const hosts = await Promise.all(
-    MACHINES.map(async (machine) => [machine, await readFile(hostKey(machine), 'utf8')] as const),
+    machines.map(async (machine) => [machine, await readFile(hostKey(machine), 'utf8')] as const),
   );
   return { login: await readFile(`${paths.key}.pub`, 'utf8'), hosts: new Map(hosts) };
 }
@@ -42,20 +42,24 @@ async function generateKey(path: string): Promise<void> {
 }
 
 /** Writes the files needed to reach the machines over SSH: the ProxyCommand script, ssh_config and the inventory. */
-export async function writeSshFiles(paths: LabPaths, namespace: Namespace): Promise<void> {
+export async function writeSshFiles(
+  paths: LabPaths,
+  namespace: Namespace,
+  machines: readonly Machine[],
+): Promise<void> {
   const enter = buildClientPrefix(namespace).join(' ');
   const connect = 'socat - "TCP:$1:$2,nodelay,connect-timeout=10"';
   // nsenter fails if the caller is already in the lab's namespaces, as under `lvsctl lab exec client`.
   const isInside = `[ /proc/self/ns/net -ef /proc/${namespace.pid}/ns/net ]`;
   await writeFile(paths.proxy, `#!/bin/sh\n${isInside} && exec ${connect}\nexec ${enter} ${connect}\n`);
   await chmod(paths.proxy, 0o755);
-  await writeFile(paths.sshConfig, renderSshConfig(paths));
-  await writeFile(paths.inventory, renderInventory(paths.folder));
+  await writeFile(paths.sshConfig, renderSshConfig(paths, machines));
+  await writeFile(paths.inventory, renderInventory(paths.folder, machines));
 }
 
-function renderSshConfig(paths: LabPaths): string {
-  const machines = MACHINES.map((machine) => `Host ${machine}\n  HostName ${getAddress(machine, 'mgmt')}\n`);
-  return `${machines.join('')}Host *
+function renderSshConfig(paths: LabPaths, machines: readonly Machine[]): string {
+  const hosts = machines.map((machine) => `Host ${machine}\n  HostName ${getAddress(machine, 'mgmt')}\n`);
+  return `${hosts.join('')}Host *
   User ${LOGIN_USER}
   IdentityFile ${paths.key}
   IdentitiesOnly yes
@@ -70,17 +74,17 @@ function renderSshConfig(paths: LabPaths): string {
  * Returns the inventory in Ansible's YAML format. A test checks that inventory/lab.yaml equals this text for the
  * default lab.
  */
-export function renderInventory(folder: string): string {
+export function renderInventory(folder: string, all: readonly Machine[] = MACHINES): string {
   const lines = (machines: readonly Machine[]) =>
     machines.map((machine) => `        ${machine}: { ansible_host: ${getAddress(machine, 'mgmt')} }\n`).join('');
-  return `# Inventory of the machines started by lvsctl lab up. Works with lvsctl and Ansible.
+  return `# Inventory of the machines started by lvsctl lab up${all === MACHINES ? '' : ' --scale-out'}. Works with lvsctl and Ansible.
 all:
   children:
     directors:
       hosts:
-${lines(MACHINES.filter(isDirector))}    realservers:
+${lines(all.filter(isDirector))}    realservers:
       hosts:
-${lines(MACHINES.filter((machine) => !isDirector(machine)))}  vars:
+${lines(all.filter((machine) => !isDirector(machine)))}  vars:
     ansible_user: ${LOGIN_USER}
     ansible_private_key_file: ${folder}/key
     ansible_ssh_common_args: >-

@@ -3,9 +3,9 @@ import { execa } from 'execa';
 import { listLinkFaults } from './faults.ts';
 import {
   getAddress,
-  HOSTS,
   type Host,
   isMachine,
+  listHosts,
   type Machine,
   type Network,
   type Profile,
@@ -40,7 +40,7 @@ export interface LabStatus {
 export async function readLabStatus(lab: Lab): Promise<LabStatus> {
   const [links, impaired] = await Promise.all([listLinkFaults(lab), readImpairments(lab.paths)]);
   const hosts = await Promise.all(
-    HOSTS.map(async (host): Promise<HostStatus> => {
+    listHosts(lab).map(async (host): Promise<HostStatus> => {
       const power = isMachine(host) ? await getPowerState(lab.namespace, host) : 'on';
       return {
         host,

@@ -1,9 +1,11 @@
 /** Prepares the start of a lab machine under User-Mode Linux, whose kernel runs as an ordinary process. */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeEchoFilter } from './echo-filter.ts';
 import { getMacAddress, getMemoryMib, getMtu, type Machine, NETWORKS } from './hosts-and-addresses.ts';
 import { getMachineDir, type LabPaths } from './lab-paths.ts';
+import { getWorkaroundPrefix } from './large-register-state-workaround.ts';
 import { getMachineVeth } from './network.ts';
 import { chooseProcessor } from './processor-affinity.ts';
 import type { LabState } from './running-lab-state-file.ts';
@@ -39,5 +41,6 @@ export async function prepareUml(
     'ssl=null',
     ...commonKernelArgs,
   ];
-  return ['taskset', '--cpu-list', String(await chooseProcessor(paths.name, machine)), 'linux.uml', ...kernelArgs];
+  const processor = String(await chooseProcessor(paths.name, machine));
+  return ['taskset', '--cpu-list', processor, ...(await getWorkaroundPrefix(paths.folder)), 'linux.uml', ...kernelArgs];
 }

@@ -1,7 +1,7 @@
 /** The lab that test files share. The first file boots it, and injected faults are cleared after each test. */
 import { afterEach, beforeAll } from 'vitest';
 import { heal, powerOn } from '../../vm-lab/faults.ts';
-import { MACHINES, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { listMachines, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { DEFAULT_SETTINGS, describeMismatch, type LabSettings } from '../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
@@ -24,9 +24,10 @@ export interface LabOptions extends Partial<LabSettings> {
 }
 
 /** Call this at the top of a test file. The returned function gives the lab inside tests and hooks. */
-export function labForTests({ fresh = false, machines = MACHINES, ...chosen }: LabOptions = {}): () => Lab {
+export function labForTests({ fresh = false, machines: selected, ...chosen }: LabOptions = {}): () => Lab {
   // The tests use emulation, so that they behave the same on machines with and without KVM.
   const settings = { ...DEFAULT_SETTINGS, kvm: false, ...chosen };
+  const machines = selected ?? listMachines(settings);
   const place = getLabPaths(TEST_LAB);
   let lab: Lab | undefined;
   const current = (): Lab => {

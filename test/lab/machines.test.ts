@@ -3,7 +3,7 @@
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
-import { getAddress, HOSTS, isDirector, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
+import { getAddress, isDirector, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
 import { readLabStatus } from '../../vm-lab/status.ts';
 import { retryBecause } from '../retry.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -30,7 +30,7 @@ it('runs a command on every machine as root', async () => {
 });
 
 it('configures every address on the right interface, including the client', async () => {
-  for (const host of HOSTS) {
+  for (const host of [...MACHINES, 'client']) {
     const listing = await run(lab(), host, ['ip', '-4', '-br', 'address']);
     NETWORKS.forEach((network, index) => {
       expect(listing).toMatch(new RegExp(`^eth${index}\\b.* ${getAddress(host, network)}/24`, 'm'));
@@ -126,7 +126,7 @@ it(
 it('reports its status', async () => {
   const status = await readLabStatus(lab());
   expect(status.hosts.map(({ host, power, answers }) => [host, power, answers])).toEqual(
-    HOSTS.map((host) => [host, 'on', true]),
+    [...MACHINES, 'client'].map((host) => [host, 'on', true]),
   );
   expect(status.hosts.flatMap(({ cut, impaired }) => [...cut, ...impaired])).toEqual([]);
 });

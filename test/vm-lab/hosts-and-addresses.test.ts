@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { buildSeedFiles } from '../../vm-lab/first-boot-config-disk.ts';
-import { getAddress, getAddress6, HOSTS, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
+import { ALL_MACHINES, getAddress, getAddress6, HOSTS, MACHINES, NETWORKS } from '../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { buildNetworkScript, getBridgePort } from '../../vm-lab/network.ts';
 import { parseDurationMs, parsePercent } from '../../vm-lab/parse-units.ts';
@@ -27,14 +27,22 @@ it('gives every machine its address and SSH options in the inventory', async () 
 it('assigns the documented addresses', () => {
   expect(NETWORKS.map((network) => getAddress('lb1', network))).toEqual(['10.77.0.11', '10.77.1.11', '10.77.2.11']);
   expect(NETWORKS.map((network) => getAddress6('lb1', network))).toEqual(['fd77::11', 'fd77:1::11', 'fd77:2::11']);
-  expect(HOSTS.map((host) => getAddress(host, 'front').split('.')[3])).toEqual(['11', '12', '21', '22', '23', '254']);
+  expect(HOSTS.map((host) => getAddress(host, 'front').split('.')[3])).toEqual([
+    '11',
+    '12',
+    '13',
+    '21',
+    '22',
+    '23',
+    '254',
+  ]);
 });
 
 it('creates each veth pair once, with a name within the kernel’s length limit', () => {
   const ports = HOSTS.flatMap((host) => NETWORKS.map((network) => getBridgePort(host, network)));
   for (const port of ports) {
     expect(port.length).toBeLessThan(16);
-    expect(buildNetworkScript().split(`peer name ${port}`)).toHaveLength(2);
+    expect(buildNetworkScript('uml', ALL_MACHINES).split(`peer name ${port}`)).toHaveLength(2);
   }
 });
 

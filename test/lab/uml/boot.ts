@@ -2,10 +2,12 @@
  * Boots User-Mode Linux to run one program. The root disk is the lab's image, this machine's files are under /host, and
  * there is no external network.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureImage } from '../../../vm-lab/image.ts';
+import { buildWorkaround, getWorkaroundPrefix } from '../../../vm-lab/large-register-state-workaround.ts';
 import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
@@ -51,7 +53,9 @@ export async function runInUml(
     `"${steps.join('; ')}"`,
   ];
   try {
-    const { all } = await execa('linux.uml', args, {
+    await buildWorkaround(folder);
+    const [file, ...words] = [...(await getWorkaroundPrefix(folder)), 'linux.uml', ...args];
+    const { all } = await execa(file, words, {
       all: true,
       reject: false,
       stdin: 'ignore',

@@ -7,14 +7,14 @@ import { buildHostCommand } from '../../../../vm-lab/exec.ts';
 import {
   getAddress,
   HOSTS,
-  MACHINES,
+  listMachines,
   PROFILES,
   parseHost,
   parseMachine,
 } from '../../../../vm-lab/hosts-and-addresses.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
 import { getLabPaths, type LabPaths } from '../../../../vm-lab/lab-paths.ts';
-import { BACKENDS, type LabSettings } from '../../../../vm-lab/lab-settings.ts';
+import { BACKENDS, type LabSettings, requireHost } from '../../../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../../../vm-lab/lifecycle.ts';
 import { openLab } from '../../../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../../../vm-lab/running-lab-state-file.ts';
@@ -64,6 +64,7 @@ export function labCommand(): Command {
         .choices(BACKENDS)
         .default('uml'),
     )
+    .option('--scale-out', 'add the director lb3, and a BGP router with multipath routing on the client')
     .option('--selinux', 'with QEMU: run SELinux in enforcing mode')
     .option('--no-kvm', 'with QEMU: emulate the processor even if KVM is available')
     .option('--machines <names>', 'boot only these machines, separated by commas')
@@ -86,14 +87,15 @@ export function labCommand(): Command {
   return lab.addCommand(faultCommand());
 }
 
-interface LabUpOptions extends LabNameOption, Omit<LabSettings, 'selinux'> {
+interface LabUpOptions extends LabNameOption, Omit<LabSettings, 'selinux' | 'scaleOut'> {
+  readonly scaleOut?: boolean;
   readonly selinux?: boolean;
   readonly machines?: string;
 }
 
 async function labUp(options: LabUpOptions, command: Command): Promise<void> {
-  const { name, profile, backend, kvm, selinux = false } = options;
-  const machines = options.machines?.split(',').map(parseMachine) ?? MACHINES;
+  const { name, profile, backend, kvm, selinux = false, scaleOut = false } = options;
+  const machines = options.machines?.split(',').map(parseMachine) ?? listMachines({ scaleOut });
   const output = createOutput(command.optsWithGlobals());
   const progress = createProgress(output);
   const reporter = {
@@ -105,7 +107,15 @@ async function labUp(options: LabUpOptions, command: Command): Promise<void> {
   // again.
   process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
   try {
-    await startLab(paths, { profile, backend, kvm, selinux, machines: [...new Set(machines)], progress: reporter });
+    await startLab(paths, {
+      profile,
+      backend,
+      kvm,
+      selinux,
+      scaleOut,
+      machines: [...new Set(machines)],
+      progress: reporter,
+    });
   } finally {
     progress.end();
   }
@@ -161,6 +171,7 @@ function formatFaults({ cut, reflecting, impaired }: HostStatus): string {
 async function labShell(name: string, options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
   const host = parseHost(name);
+  requireHost(lab, host);
   await runInForeground(
     host === 'client' ? buildHostCommand(lab, host, ['bash']) : ['ssh', '-F', lab.paths.sshConfig, host],
   );
@@ -169,6 +180,7 @@ async function labShell(name: string, options: LabNameOption): Promise<void> {
 async function labExec(name: string, command: string[], options: LabNameOption): Promise<void> {
   const lab = await openLab(options.name);
   const [line = ''] = command;
+  requireHost(lab, parseHost(name));
   // If stdin and stdout are terminals, allocate a terminal on the remote machine too, so that Ctrl-C and full-screen
   // programs work.
   const terminal = process.stdin.isTTY && process.stdout.isTTY ? ['-t'] : [];

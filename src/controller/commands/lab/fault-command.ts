@@ -14,6 +14,7 @@ import {
 } from '../../../../vm-lab/faults.ts';
 import { parseHost, parseMachine, parseNetwork } from '../../../../vm-lab/hosts-and-addresses.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
+import { requireHost } from '../../../../vm-lab/lab-settings.ts';
 import { type Lab, openLab } from '../../../../vm-lab/open-running-lab.ts';
 import { parseDurationMs, parsePercent } from '../../../../vm-lab/parse-units.ts';
 import { EXIT } from '../../output/exit-code.ts';
@@ -123,7 +124,9 @@ async function labFault(what: string, words: string[], { name }: { name?: string
   if (words.length < minArgs || words.length > maxArgs) {
     throw new LabError(`usage: lvsctl lab fault ${what} ${fault.usage}`, { code: EXIT.badInput });
   }
-  await fault.inject(await openLab(name), ...words);
+  const [lab, [host]] = [await openLab(name), words];
+  if (host !== undefined) requireHost(lab, parseHost(host));
+  await fault.inject(lab, ...words);
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
 }
 
