@@ -3,9 +3,11 @@
  * agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket PATH] [--handover FILE]`. The supervisor exits on SIGTERM or
  * SIGINT, but IPVS keeps forwarding traffic. `node agent.mjs ctl …` sends a command to a running agent.
  */
+
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runCtl } from './agent/api/ctl-command.ts';
+import { openAnnouncementNetwork } from './agent/kernel/announcement-network.ts';
 import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
@@ -70,6 +72,7 @@ async function serve(): Promise<void> {
       listConnections: listSystemConnections,
       connectionTable: { listPages: listSystemTablePages, openLoader: openSystemSyncLoader },
       hasNeighbours: createNeighbourCheck(rawio),
+      announcementNetwork: openAnnouncementNetwork(rawio),
     },
     (line) => process.stdout.write(line),
   );

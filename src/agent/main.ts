@@ -1,4 +1,5 @@
 /** Starts the supervisor and its API on the real system, and reports readiness and liveness to systemd. */
+
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { formatMetrics } from '../model/status/metrics.ts';
@@ -6,6 +7,7 @@ import { readProcessUsage } from './api/cpu-and-memory-usage.ts';
 import { MetricsExporter } from './api/metrics-exporter.ts';
 import { startControlServer } from './api/server.ts';
 import { createProbeFactory } from './checks/probes/probe-factory.ts';
+import type { AnnouncementNetwork } from './kernel/announcement-network.ts';
 import { systemClock } from './kernel/clock.ts';
 import type { ListConnections } from './kernel/connection-table.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
@@ -44,6 +46,7 @@ export interface AgentSystem {
   readonly listConnections: ListConnections;
   readonly connectionTable: ConnectionTableAccess;
   readonly hasNeighbours: HasNeighbours;
+  readonly announcementNetwork: AnnouncementNetwork;
   readonly manager: ServiceManager;
   readonly datagrams: Datagrams;
   readonly peerSockets: ProbeSockets;
@@ -77,6 +80,7 @@ export async function runAgent(
     listConnections: system.listConnections,
     connectionTable: system.connectionTable,
     hasNeighbours: system.hasNeighbours,
+    announcementNetwork: system.announcementNetwork,
     journal,
     createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),
     runScript: createScriptRunner(findHelperPath()),

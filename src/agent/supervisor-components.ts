@@ -1,7 +1,10 @@
 /** Creates the supervisor's components and connects them to each other. */
+
 import { dirname } from 'node:path';
 import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
+import { Announcer, type AnnouncerOptions } from './bgp/announcer.ts';
+import type { AgentObservation } from './bgp/situation-reader.ts';
 import { BlockManager } from './blocks/block-manager.ts';
 import { PathProber } from './checks/path-prober.ts';
 import { ServedListeners } from './checks/served-listeners.ts';
@@ -16,7 +19,8 @@ import { HoldManager, type HoldManagerOptions } from './failover/takeover-hold-m
 import type { RunScript } from './failover/tracked-scripts.ts';
 import { Trackers } from './failover/trackers.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
-import { createRescheduleSwitch, withConnectionExpiry } from './ipvs/expire-connections.ts';
+import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
+import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
 import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
 import { LocalDelivery, type LocalDeliveryOptions } from './ipvs/local-delivery.ts';
 import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
@@ -36,6 +40,7 @@ export interface ComponentsOptions
   extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
     Pick<NotificationDispatcherOptions, 'runProgram'>,
     Pick<LocalDeliveryOptions, 'resolveMacs'>,
+    Pick<AnnouncerOptions, 'announcementNetwork'>,
     Pick<HoldManagerOptions, 'datagrams'> {
   readonly sysctls: Sysctls;
   /** Path of the file in which `lvsctl apply` saves the sysctls of this director. */
@@ -66,6 +71,8 @@ export interface SupervisorHooks {
   readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
   /** Called after every reconciliation. */
   readonly onReconciled: () => void;
+  /** Returns when the last reconciliation ended, in monotonic ms, or null before the first one. */
+  readonly getReconciledMs: () => number | null;
   /** Returns the messages to send to the VRRP process each time the supervisor connects to it. */
   readonly getInitialMessages: () => ToVrrp[];
 }
@@ -92,6 +99,8 @@ export class Components {
   readonly sysctlMonitor: SysctlMonitor;
   readonly localDelivery: LocalDelivery;
   readonly servedListeners: ServedListeners;
+  readonly announcer: Announcer;
+  readonly #hashTables: HashTableKeeper;
 
   constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
     const { clock, journal, runScript, stateFolder, configPath } = options;
@@ -109,6 +118,8 @@ export class Components {
     });
     this.servedListeners = new ServedListeners(stateFolder, journal);
     this.localDelivery = this.#createLocalDelivery(options);
+    this.#hashTables = this.#createHashTables(options);
+    this.announcer = this.#createAnnouncer(options, hooks);
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
     const { prober } = this.ipvsController;
     this.pathProber = this.#createPathProber(options);
@@ -122,17 +133,7 @@ export class Components {
       onChange: () => this.holdManager.peerSync.broadcast(),
     });
     this.blocks = new BlockManager({ ...options, onChange: () => this.holdManager.peerSync.broadcast() });
-    this.stepDown = new AutomaticStepDown({
-      clock,
-      journal,
-      send,
-      stored: () => this.activeConfig.stored,
-      getReachability: () => this.ipvsController.policies.getReachability(),
-      hasTableErrors: () => this.ipvsController.view.errors.length > 0,
-      findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
-      reports: () => this.vrrpClient.instances,
-      onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
-    });
+    this.stepDown = this.#createStepDown(options);
     this.holdManager = this.#createHoldManager(options, overrideStore);
     this.resync = this.#createResync(options);
     this.restraints = this.#createRestraints(options);
@@ -157,6 +158,58 @@ export class Components {
     this.handOvers = this.#createHandOvers(options, config);
   }
 
+  #createStepDown({ clock, journal }: ComponentsOptions): AutomaticStepDown {
+    return new AutomaticStepDown({
+      clock,
+      journal,
+      send: (message) => this.vrrpClient.send(message),
+      stored: () => this.activeConfig.stored,
+      getReachability: () => this.ipvsController.policies.getReachability(),
+      hasTableErrors: () => this.ipvsController.view.errors.length > 0,
+      findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
+      reports: () => this.vrrpClient.instances,
+      onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
+    });
+  }
+
+  #createHashTables({ ipvs, journal, runtimeFolder }: ComponentsOptions): HashTableKeeper {
+    return new HashTableKeeper({
+      ipvs,
+      journal,
+      path: `${runtimeFolder}/hash-weights.json`,
+      keepingConnections: (work) => withoutConnectionExpiry(this.temporarySysctls, work),
+    });
+  }
+
+  #createAnnouncer(options: ComponentsOptions, { getReconciledMs }: SupervisorHooks): Announcer {
+    const { clock } = options;
+    const observe = (): AgentObservation => {
+      const { prober, policies, view, sync, hasMarks } = this.ipvsController;
+      const { peerSync } = this.holdManager;
+      const reconciledMs = getReconciledMs();
+      this.resync.update();
+      return {
+        delayMs: Math.max(prober.overdueMs, clock.now() - (reconciledMs ?? clock.now())),
+        isConfigured: reconciledMs !== null && hasMarks && !this.blocks.isPending,
+        hasTableErrors: view.errors.length > 0,
+        hasFirstResults: !prober.awaitsFirstResults,
+        reachability: policies.getReachability(),
+        hasLostQuorum: (service) => policies.hasLostQuorum(service),
+        peers: peerSync.contacts,
+        hasOtherDrains: (peer) => peerSync.hasDifferentLists(peer),
+        hearsSync: sync?.hears === true,
+        isResyncing: this.resync.isUnderWay === true,
+      };
+    };
+    return new Announcer({
+      ...options,
+      observe,
+      createDigester: () =>
+        this.#hashTables.createDigester(this.ipvsController.desiredServices, this.ipvsController.view.entries),
+      onChange: () => this.holdManager.peerSync.broadcast(),
+    });
+  }
+
   #createHoldManager(options: ComponentsOptions, overrideStore: OverrideStore): HoldManager {
     return new HoldManager({
       ...options,
@@ -165,7 +218,8 @@ export class Components {
       blocks: this.blocks,
       mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
       masters: () => listMasterVips(this.vrrpClient),
-      degradedVips: () => this.stepDown.degradedVips,
+      degradedVips: () => [...this.stepDown.degradedVips, ...this.announcer.degradedVips],
+      announcedVips: () => this.announcer.announcedVips,
       relayedVips: () => this.handOvers.relayedVips,
       isBusy: () => this.ipvsController.isSyncBusy,
       getDeferrals: () => this.stepDown.deferrals,
@@ -240,6 +294,7 @@ export class Components {
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
       withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
       setRescheduling: createRescheduleSwitch(this.temporarySysctls),
+      hashTables: this.#hashTables,
       getSyncLoad: () => ({
         table: this.ipvsController.view.entries,
         peersAcceptLarge: this.holdManager.peerSync.areAllPeersRecent,

@@ -43,6 +43,7 @@ export class Supervisor {
   #isReady = false;
   /** Since when the IPVS table has had no errors, in monotonic ms. Not updated after the supervisor is ready. */
   #programmedSinceMs: number | null = null;
+  #reconciledMs: number | null = null;
   /** The configuration that the components were last given. */
   #configured: StoredConfig | null = null;
 
@@ -51,6 +52,7 @@ export class Supervisor {
     this.#components = new Components(options, {
       apply: (stored) => this.#apply(stored),
       onReconciled: () => this.#onReconciled(),
+      getReconciledMs: () => this.#reconciledMs,
       getInitialMessages: () => this.#getInitialMessages(),
     });
     this.#stateCollector = new StateCollector(this.#components, options);
@@ -63,6 +65,8 @@ export class Supervisor {
     this.overrides.start(stored, dirname(this.#options.configPath));
     void this.blocks.configure(stored);
     holdManager.configure(stored);
+    // Without a readable configuration, the routes stay as they are, like the IPVS table.
+    if (stored !== null) this.#components.announcer.configure(stored);
     holdManager.peerSync.start();
     await ipvsController.start(stored);
     this.#configureResync(stored);
@@ -73,7 +77,7 @@ export class Supervisor {
   async stop(): Promise<void> {
     const { holdManager, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.#components;
     const isPermanent = existsSync(this.#options.handoverMark);
-    if (isPermanent) await this.#waitForVrrpShutdown();
+    await Promise.all([this.#components.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
     holdManager.peerSync.stop();
     this.#configureResync(null);
     vrrpClient.stop();
@@ -133,10 +137,12 @@ export class Supervisor {
 
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
     const { holdManager, ipvsController, notifications, trackers, vrrpClient } = this.#components;
+    await this.#components.announcer.leave(next);
     this.#configureComponents(next);
     holdManager.prepareJoins(next);
     const [errors] = await Promise.all([ipvsController.configure(next), this.blocks.configure(next)]);
     this.#configureResync(next);
+    if (errors.length === 0) this.#components.announcer.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
     const rejection = await vrrpClient.configure();
@@ -216,6 +222,7 @@ export class Supervisor {
    */
   #onReconciled(): void {
     const { vrrpClient, overrides, holdManager, handOvers, stepDown } = this.#components;
+    this.#reconciledMs = this.#options.clock.now();
     vrrpClient.checkLiveness();
     overrides.expire();
     this.blocks.tick();

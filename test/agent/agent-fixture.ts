@@ -2,6 +2,7 @@
  * Runs an agent with a fake kernel, a real control socket, real probes, realservers on loopback and a fake VRRP
  * process.
  */
+
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, type Server as HttpServer, request as httpRequest } from 'node:http';
@@ -13,6 +14,7 @@ import { runAgent } from '../../src/agent/main.ts';
 import type { FromVrrp, ToVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
+import { FakeAnnouncementNetwork } from './kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from './kernel/fakes/fake-connection-table.ts';
 import { FakeFirewall } from './kernel/fakes/fake-firewall.ts';
@@ -40,6 +42,7 @@ export class AgentFixture {
   /** The IPVS connection table. null stands for one that is too large to read. */
   connections = null;
   readonly connectionTable = new FakeConnectionTable();
+  readonly announcementNetwork = new FakeAnnouncementNetwork();
   readonly manager = new FakeServiceManager();
   /** Can be replaced before the agent starts. */
   streams = new FakeTcpConnector();
@@ -70,6 +73,7 @@ export class AgentFixture {
       listConnections: async () => this.connections,
       connectionTable: this.connectionTable,
       hasNeighbours: () => true,
+      announcementNetwork: this.announcementNetwork,
       manager,
       datagrams: systemDatagrams,
       peerSockets: new FakeProbeSockets(),

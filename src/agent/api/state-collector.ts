@@ -71,8 +71,10 @@ export class StateCollector {
       metadata: this.#collectMetadata(),
     });
     const resync = this.#components.resync.states;
+    const bgp = this.#components.announcer.state;
     return {
       ...state,
+      ...(bgp && { bgp }),
       ...reportExternalVips(config),
       ...(config && { drainSettings: getDrainSettings(config) }),
       ...(resync && { resync }),

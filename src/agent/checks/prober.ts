@@ -162,6 +162,11 @@ export class Prober {
     return [...this.#probes.values()].some(({ state }) => state.verdict === 'unknown');
   }
 
+  /** How long the next start or deadline of a probe is past. */
+  get overdueMs(): number {
+    return Math.max(0, this.#options.clock.now() - (this.#schedule.nextMs ?? Number.POSITIVE_INFINITY));
+  }
+
   /** True if there are checks, and none of them passes. */
   get failsAll(): boolean {
     return this.#probes.size > 0 && this.#probes.values().every(({ state }) => state.verdict !== 'up');

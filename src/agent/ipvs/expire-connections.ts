@@ -17,6 +17,11 @@ export function withConnectionExpiry<T>(sysctls: TemporarySysctls, work: () => P
   return sysctls.runWith(EXPIRE_NODEST_CONN, work);
 }
 
+/** Runs `work` with expire_nodest_conn off, so that a realserver keeps its connections when it is added again. */
+export function withoutConnectionExpiry<T>(sysctls: TemporarySysctls, work: () => Promise<T>): Promise<T> {
+  return sysctls.runWith({ 'net.ipv4.vs.expire_nodest_conn': '0' }, work);
+}
+
 /**
  * Returns a function that turns the sysctl expire_nodest_conn on or off. A SYN from a reused source port can match an
  * old connection entry whose realserver now has weight 0. While the sysctl is on, the kernel chooses another realserver

@@ -59,6 +59,7 @@ export interface IpvsControllerOptions {
   readonly localDelivery: Pick<LocalDelivery, 'configure' | 'stop' | 'services' | 'rules'>;
   readonly withConnectionExpiry: TableReconcilerOptions['withConnectionExpiry'];
   readonly setRescheduling: TableReconcilerOptions['setRescheduling'];
+  readonly hashTables?: TableReconcilerOptions['hashTables'];
   readonly getSyncLoad?: () => SyncLoad;
   readonly onHealthChange: () => void;
   /** Called after every reconciliation. */
@@ -96,6 +97,7 @@ export class IpvsController {
       wall,
       withConnectionExpiry,
       setRescheduling: options.setRescheduling,
+      hashTables: options.hashTables,
       withdrawn: () => this.#masterOnly.getWithdrawnKeys(this.#stored),
       isInternal: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });

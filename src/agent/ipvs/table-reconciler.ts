@@ -5,6 +5,7 @@ import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
+import type { HashTableKeeper } from './hash-table-keeper.ts';
 import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
 import { applyModeChanges, findModeChanges, type ModeChange } from './mode-change.ts';
 import type { DesiredService } from './table/desired-table.ts';
@@ -48,6 +49,7 @@ export interface TableReconcilerOptions {
    * on it.
    */
   readonly setRescheduling: (isOn: boolean) => void;
+  readonly hashTables?: Pick<HashTableKeeper, 'recordChanges' | 'repair'> | undefined;
 }
 
 /**
@@ -186,9 +188,9 @@ export class TableReconciler {
       this.#internalKeys.add(serviceKey(id));
     if (changes.length === 0) {
       this.#setOwnership(owned);
-      this.#updateView(entries, desired, leaving);
-      if (leaving.length === 0) this.#converged = { desired, entries };
-      return [];
+      const hashErrors = await this.#finish(entries, desired, leaving);
+      if (leaving.length === 0 && hashErrors.length === 0) this.#converged = { desired, entries };
+      return hashErrors;
     }
     const repairs = this.#findRepairs(changes, entries);
     const own = changes.filter((change) => !repairs.has(change));
@@ -203,13 +205,24 @@ export class TableReconciler {
     // If another program has changed a forwarding method, restoring it does not expire the connections, because nearly
     // all of them started with the right method.
     const modeChanges = findModeChanges(own, entries);
+    this.#options.hashTables?.recordChanges(desired, entries, changes);
     const errors = await this.#apply(changes, modeChanges, leavesStaleUdpFlows(changes, desired, entries));
     if (errors.length === 0) this.#setOwnership(owned);
     this.#log.logRepairs([...repairs]);
     if (reason !== PATH_VERIFICATION_CAUSE || !own.map(getServiceId).every(isInternal))
       this.#log.logOwnChanges(own, reason);
-    this.#updateView(await ipvs.read(), desired, leaving);
-    return errors;
+    return [...errors, ...(await this.#finish(await ipvs.read(), desired, leaving))];
+  }
+
+  /** Repairs the mh tables and updates the view. Returns the kernel's errors. */
+  async #finish(
+    entries: TableView['entries'],
+    desired: readonly DesiredService[],
+    leaving: TableView['leaving'],
+  ): Promise<readonly string[]> {
+    const errors = await this.#options.hashTables?.repair(desired, entries);
+    this.#updateView(errors ? await this.#options.ipvs.read() : entries, desired, leaving);
+    return errors ?? [];
   }
 
   /** Returns the changes that undo the work of another program in a service that the agent already managed. */

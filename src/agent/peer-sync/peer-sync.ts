@@ -74,6 +74,8 @@ export interface PeerSyncOptions {
   readonly degradedVips: () => readonly string[];
   /** Returns the first VIP of each instance whose connections this director relays to the old MASTER. */
   readonly relayedVips: () => readonly string[];
+  /** Returns the first VIP of each announcement whose lease this director renews. */
+  readonly announcedVips?: () => readonly string[];
   readonly isBusy: () => boolean;
   readonly offersResync: () => boolean;
   /**
@@ -307,7 +309,8 @@ export class PeerSync {
     return lastMessage !== null && lastMessage.digest !== this.#getDigest(lastMessage.namesOf ?? lastMessage.hash);
   }
 
-  #hasDifferentLists(peer: Peer): boolean {
+  /** Whether the peer's overrides or blocks differ from those of this director. */
+  hasDifferentLists(peer: Peer): boolean {
     return this.#hasDifferentOverrides(peer) || hasDifferentBlocks(peer, this.#options.blocks.digest);
   }
 
@@ -329,7 +332,7 @@ export class PeerSync {
     const isOver = this.#startMs === null || this.#options.clock.now() >= this.#startMs + WAIT_FOR_PEERS_MS;
     if (isOver || peers.length === 0 || !this.#transport.hasKey) return null;
     const isAnswered = peers.some(({ lastMessage }) => lastMessage !== null);
-    if (isAnswered && !peers.some((peer) => this.#hasDifferentLists(peer)))
+    if (isAnswered && !peers.some((peer) => this.hasDifferentLists(peer)))
       return this.#options.blocks.isPending ? 'the firewall rules for blocked clients' : null;
     return `a peer sync message from ${peers.map(({ director }) => director).join(' or ')}`;
   }
@@ -357,6 +360,7 @@ export class PeerSync {
 
   #send(address: Address, content: MessageContent, namesOf: string): void {
     const local = this.#getLocalState();
+    const announcedVips = this.#options.announcedVips?.() ?? [];
     const message: PeerSyncMessage = {
       ...local,
       ...(namesOf === local.hash ? {} : { namesOf, digest: this.#getDigest(namesOf) }),
@@ -368,6 +372,7 @@ export class PeerSync {
       relayedVips: this.#options.relayedVips(),
       ...(this.#options.isBusy() && { isBusy: true }),
       ...(this.#options.offersResync() && { offersResync: true }),
+      ...(announcedVips.length > 0 && { announcedVips }),
       ...content,
     };
     const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;
@@ -410,7 +415,7 @@ export class PeerSync {
   /** Replies immediately to a peer that has just started or has different overrides or blocks. */
   #reply(peer: Peer, hasRestarted: boolean): void {
     const agoMs = this.#options.clock.now() - (this.#sendState.get(peer.director)?.atMs ?? 0);
-    if (hasRestarted || (this.#hasDifferentLists(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
+    if (hasRestarted || (this.hasDifferentLists(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
   }
 
   #evaluate(): void {

@@ -82,6 +82,8 @@ export interface PeerSyncMessage {
   readonly isBusy?: true;
   /** Set if the peers can copy the sender's connection table. */
   readonly offersResync?: true;
+  /** The first VIP of each announcement whose lease the sender renews. Absent if there is none. */
+  readonly announcedVips?: readonly string[];
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -106,6 +108,8 @@ const [PART_PACKED_MASTERS, PART_PACKED_DEGRADED, PART_PACKED_RELAYED] = [8, 9, 
 const PART_BUSY = 11;
 /** The type code of the optional message part that stands for `offersResync`. */
 const PART_RESYNC = 12;
+/** The type code of the optional message part that carries `announcedVips`, which is always packed. */
+const PART_ANNOUNCED = 13;
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
@@ -130,6 +134,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
   if (message.isBusy) writePart(writer, PART_BUSY, []);
   if (message.offersResync) writePart(writer, PART_RESYNC, []);
+  if (message.announcedVips !== undefined) writePacked(writer, PART_ANNOUNCED, message.announcedVips);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -212,6 +217,7 @@ type OptionalParts = Pick<
   | 'relayedVips'
   | 'isBusy'
   | 'offersResync'
+  | 'announcedVips'
 >;
 
 function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
@@ -235,9 +241,11 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
     return part && unpackTexts(part);
   };
   const masters = readPacked(PART_PACKED_MASTERS);
+  const announcedVips = readPacked(PART_ANNOUNCED);
   const relayedVips = readPacked(PART_PACKED_RELAYED) ?? readTexts(parts.get(PART_RELAYED));
   return {
     ...(masters && { masters }),
+    ...(announcedVips && { announcedVips }),
     degradedVips: readPacked(PART_PACKED_DEGRADED) ?? readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
     ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),

@@ -148,6 +148,10 @@ export function encodeMacvlan({ name, baseIndex, mac }: MacvlanRequest): Uint8Ar
   return encodeLink({}, { ifname: name, link: putU32(baseIndex), address, linkinfo });
 }
 
+export function encodeDummy(name: string): Uint8Array {
+  return encodeLink({}, { ifname: name, linkinfo: concatenate(formatInfo({ kind: 'dummy' })) });
+}
+
 /**
  * Encodes a request to set the description (alias) of a link. The request identifies the link by name, because the
  * index of a newly created link is not known yet.

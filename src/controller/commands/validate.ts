@@ -44,6 +44,7 @@ function formatSummary(file: string, config: Config): string {
     pluralize(config.directors.length, 'director'),
     pluralize(config.realservers.length, 'realserver'),
     pluralize(config.instances.length, 'VRRP instance'),
+    ...(config.bgp ? [pluralize(config.bgp.announcements.length, 'announcement')] : []),
     pluralize(config.services.length, 'service'),
   ];
   return `${file} is valid: ${counts.join(', ')}`;

@@ -1,5 +1,7 @@
 /** Decides which client networks may be blocked. lvsctl and the agent apply the same rules. */
+
 import { type Address, getFamily, getHostPrefix, isInNetwork } from '../address.ts';
+import { listAnnouncedVips } from './bgp.ts';
 import { type ClientNetwork, formatClientNetwork } from './client-network.ts';
 import type { Config } from './config.ts';
 import { selectDirectorConfig } from './per-director.ts';
@@ -86,7 +88,10 @@ function listOwnAddresses(config: Config): OwnAddress[] {
     ...config.directors.flatMap(({ name, dips }) =>
       dips.map(({ address }) => address).map(describe(`director ${name}`, true)),
     ),
-    ...[...vips.map(({ address }) => address), ...(config.externalVips ?? [])].map(describe('a VIP', true)),
+    ...[...vips.map(({ address }) => address), ...(config.externalVips ?? []), ...listAnnouncedVips(config)].map(
+      describe('a VIP', true),
+    ),
+    ...(config.bgp?.peers ?? []).map(({ name, address }) => describe(`BGP peer ${name}`, true)(address)),
     ...config.realservers.flatMap(({ name, rips }) => rips.map(describe(`realserver ${name}`, false))),
     ...sorryServers.map(describe('a sorry server', false)),
   ];

@@ -10,6 +10,7 @@
 
 import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
+import { bgpSchema } from './bgp-schema.ts';
 import {
   addedLater,
   addressSchema,
@@ -200,6 +201,7 @@ export const configSchema = z.object({
   realservers: addedLater(z.array(realserverSchema)),
   /** VIPs of services that another program, such as a routing daemon, brings to the directors. */
   externalVips: z.optional(z.array(addressSchema)),
+  bgp: z.optional(bgpSchema),
   scripts: z.array(withVariants(trackScriptSchema)),
   instances: z.array(withVariants(instanceSchema)),
   syncGroups: z.array(withVariants(syncGroupSchema)),

@@ -108,6 +108,8 @@ const serviceFields = z.object({
   mark: z.nullable(markSchema),
   /** Set if another program marks the packets. The agent then writes no rule for the mark. */
   externalMark: z.optional(z.object({ family: z.literal([4, 6]) })),
+  /** Set if the service listens on a VIP under `bgp`, so that the packets of a connection can reach any director. */
+  announced: z.optional(z.literal(true)),
   mode: modeSchema,
   /** The source address for requests to the realservers in NAT mode. `true` selects that of the outgoing interface. */
   sourceNat: z.optional(z.union([z.literal(true), addressSchema])),

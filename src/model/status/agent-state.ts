@@ -3,7 +3,9 @@
  * `status --json`. lvsctl validates every state against it. Times are in epoch ms and durations in ms. Fields may be
  * added, but a change in meaning requires a new `schema` number.
  */
+
 import { z } from 'zod';
+import { bgpState } from './bgp-state.ts';
 import { blocksState } from './block-state.ts';
 import { checkState, policyState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
@@ -152,6 +154,8 @@ export const agentState = z.object({
    * have it. Absent if there are none, or if the agent cannot read the addresses.
    */
   externalVips: z.array(z.object({ address: z.string(), interface: z.string().nullable() })).optional(),
+  /** Absent if the configuration has no `bgp` section. */
+  bgp: bgpState.optional(),
   /** The services that have never had a healthy realserver on this director. Absent in release 0.1.0. */
   neverServed: z.array(z.string()).optional(),
   /**

@@ -35,6 +35,13 @@ export const EVENT_CODES = {
   'alert.spool_read_failed': 'The folder of the alert queue could not be read.',
   'alert.spool_write_failed': 'The alert queue could not be updated on disk.',
 
+  'bgp.announced': 'The director has started to announce the VIPs of an announcement.',
+  'bgp.waiting': 'The director does not announce yet, for example because it is copying the connection tables.',
+  'bgp.withdrawn': 'The director has withdrawn the VIPs of an announcement.',
+  'bgp.failed': 'The agent could not change the addresses or routes of an announcement.',
+  'bgp.session_up': 'A BGP session of the managed BIRD is established.',
+  'bgp.session_down': 'A BGP session of the managed BIRD has ended.',
+
   'check.leases_read_failed':
     'The agent could not read the file that stores the firewall marks and source ports of `via: vip` checks.',
   'check.leases_write_failed':

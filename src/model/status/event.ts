@@ -8,6 +8,7 @@ import { openEnum } from './open-enum.ts';
 export const EVENT_KINDS = [
   'agent',
   'alert',
+  'bgp',
   'check',
   'config',
   'ipvs',

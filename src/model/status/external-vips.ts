@@ -1,5 +1,7 @@
 /** Reads from the agents' states which directors have the external VIPs, which lvsctl does not move. */
+
 import type { AgentState } from './agent-state.ts';
+import { listLeasedVips } from './announcements.ts';
 import type { DirectorView } from './status-tables.ts';
 
 export interface ExternalVipHolder {
@@ -28,10 +30,14 @@ export function listExternalVips(states: readonly (AgentState | null)[]): string
   return [...new Set(states.flatMap((state) => state?.externalVips?.map(({ address }) => address) ?? []))];
 }
 
-/** Counts the VRRP instances and external VIPs for which clients reach this director. */
+/** Counts the VRRP instances, external VIPs and announced VIPs for which clients reach this director. */
 export function countServingRoles(state: AgentState | null | undefined): number {
   if (state == null) return 0;
-  return state.vrrp.instances.filter((own) => own.state === 'MASTER').length + listHeldExternalVips(state).length;
+  return (
+    state.vrrp.instances.filter((own) => own.state === 'MASTER').length +
+    listHeldExternalVips(state).length +
+    listLeasedVips(state).length
+  );
 }
 
 /** Builds the table of external VIPs for `lvsctl status`, starting with the header row. */

@@ -99,7 +99,7 @@ describe('the key documentation', () => {
     ['services.http.realservers[0].weight', ['services.*.realservers.weight']],
     ['garp.refresh', ['vrrp.*.garp.refresh']],
     ['services', ['services']],
-    ['vips', ['directors.*.vips', 'vrrp.*.vips']],
+    ['vips', ['directors.*.vips', 'vrrp.*.vips', 'bgp.announce.*.vips']],
   ])('%s finds %j', (key, paths) => {
     expect(explainKey(key).found.map((doc) => doc.paths[0])).toEqual(paths);
   });

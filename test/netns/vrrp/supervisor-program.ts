@@ -2,7 +2,9 @@
  * A supervisor with real sockets and an IPVS table in memory. It takes the options of agent.mjs. The host's kernel may
  * have no IPVS, and a director that cannot program its table never preempts.
  */
+
 import { parseArgs } from 'node:util';
+import { openAnnouncementNetwork } from '../../../src/agent/kernel/announcement-network.ts';
 import { createMacResolver, createNeighbourCheck } from '../../../src/agent/kernel/neighbours.ts';
 import { systemDatagrams } from '../../../src/agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
@@ -37,6 +39,7 @@ await runAgent(
     listConnections: async () => null,
     connectionTable: new FakeConnectionTable(),
     hasNeighbours: createNeighbourCheck(rawio),
+    announcementNetwork: openAnnouncementNetwork(rawio),
     resolveMacs: createMacResolver(rawio),
     datagrams: systemDatagrams,
     peerSockets: openProbeSockets(rawio),

@@ -9,7 +9,14 @@ import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
-import type { IpvsDestination, IpvsService, ServiceId, Tunnel } from '../../wire/ipvs.ts';
+import {
+  destinationKey,
+  type IpvsDestination,
+  type IpvsService,
+  type ServiceId,
+  type Tunnel,
+} from '../../wire/ipvs.ts';
+import { compareDestinations, type HashWeights } from './hash-table-plan.ts';
 import { computeRampedWeight } from './slow-start.ts';
 import {
   addSorryServer,
@@ -35,6 +42,8 @@ export interface DesiredService {
    * not show the protocol.
    */
   readonly marksUdp?: true;
+  /** Set if all directors must have the same mh table: the weight of each realserver while it serves. */
+  readonly hashWeights?: HashWeights;
   /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
 }
@@ -130,10 +139,24 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     name: service.name,
     service: toIpvsService(service, id),
     destinations,
+    ...(service.announced &&
+      service.scheduler === 'mh' && {
+        destinations: destinations.toSorted(compareDestinations),
+        hashWeights: listHashWeights(service, port, inputs),
+      }),
     removed,
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
+}
+
+function listHashWeights(service: ServiceConfig, port: number, { overrides, wallMs }: TableInputs): HashWeights {
+  return new Map(
+    service.realservers.map(({ name, address, weight }) => [
+      destinationKey({ address, port }),
+      findOverride(overrides, name, service.name, wallMs)?.weight || weight,
+    ]),
+  );
 }
 
 function buildRealserverEntries(

@@ -76,7 +76,7 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
   const stages: (readonly [name: ApplyStage, work: () => Promise<boolean>])[] = [
-    ['removed directors', () => retireRemovedDirectors(run, directors)],
+    ['removed directors', () => retireRemovedDirectors(run, directors, verifier.access.config)],
     [
       'baseline',
       () =>

@@ -3,6 +3,12 @@
  * whatever the host had before. VIPs are removed before the ARP sysctls are restored, so that a realserver never
  * answers ARP for a VIP.
  */
+import {
+  ACCEPT_ROUTE_PROTOCOL,
+  INTERFACE_ALIAS,
+  LAST_RESORT_INTERFACE,
+  LEASE_INTERFACE,
+} from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { ROUTE_TRIAL_FILE } from '../../host/desired/default-route-script.ts';
@@ -102,6 +108,7 @@ async function stopAgent(run: Run, host: HostRun, topology?: Config): Promise<bo
     ...shutdownSteps,
     { name: 'agent stopped', commands: [STOP_AGENT] },
     { name: 'agent rules', text: REMOVE_AGENT_RULES_SCRIPT },
+    { name: 'announcements', text: REMOVE_ANNOUNCEMENTS_SCRIPT },
     ...(textfile === null ? [] : [{ name: 'metrics file', commands: [{ kind: 'remove', path: textfile } as const] }]),
   ]);
 }
@@ -126,6 +133,14 @@ function buildAgentRemovalSteps(host: HostWithFacts): Step[] {
     ...(ownsAgent(host) ? [{ name: 'migration record', text: `rm -f ${MANAGED_PATHS.keepalived}` }] : []),
   ];
 }
+
+/** Removes the announcements of an agent that could not do so itself. */
+const REMOVE_ANNOUNCEMENTS_SCRIPT = `for name in ${LAST_RESORT_INTERFACE} ${LEASE_INTERFACE}; do
+  grep -qsx '${INTERFACE_ALIAS}' "/sys/class/net/$name/ifalias" || continue
+  ip link delete "$name" || return
+  for family in -4 -6; do ip $family route flush table local proto ${ACCEPT_ROUTE_PROTOCOL} 2>/dev/null; done
+done
+:`;
 
 function getFolder(path: string): string {
   return path.slice(0, path.lastIndexOf('/'));

@@ -1,5 +1,6 @@
 /** Checks whether hosts selected by `destroy --limit` are still in use by the rest of the cluster. Does no I/O. */
 
+import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
@@ -32,6 +33,10 @@ export function findInUseReasons(
     ...states.flatMap((state) => checkRealserverInUse(getWholeDrainTarget(config, host), state, empty.has(host))),
     ...states.filter(({ director }) => director === host).flatMap(checkDirectorInUse),
     ...checkExternalVips(config, states, host),
+    ...listAnnouncementsOf(config, host).map(({ name }) => ({
+      why: `${host} announces ${name} by BGP`,
+      hint: `remove ${host} from the topology and run lvsctl apply`,
+    })),
   ]);
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
+import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import { formatExportCommand } from '../../../model/config/unmanaged-realservers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findHeldVip } from '../verify/path-finding.ts';
@@ -67,7 +68,7 @@ function listConfiguredVips({ config }: ClusterEvidence, instance: string): Addr
 /** Reports a realserver that uses a VIP as an address of its own. No ARP setting can repair that. */
 export function diagnoseAddressConflicts({ config, hosts }: ClusterEvidence): Finding[] {
   const managed = config.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]);
-  const vips = [...managed.map(({ address }) => address), ...(config.externalVips ?? [])];
+  const vips = [...managed.map(({ address }) => address), ...(config.externalVips ?? []), ...listAnnouncedVips(config)];
   return hosts
     .filter(({ wanted }) => wanted.director === null)
     .flatMap(({ host, read }) =>

@@ -32,7 +32,10 @@ export function formatSupportBundle(
       plan,
       // Omit the contents of the files that lvsctl manages. They contain secret keys, and the plan already shows the
       // relevant differences.
-      read: read === null ? null : { ...read, differences: undefined, facts: { ...read.facts, files: undefined } },
+      read:
+        read === null
+          ? null
+          : { ...read, differences: undefined, facts: { ...read.facts, files: undefined, routingDaemon: undefined } },
     })),
   };
   const redactSecrets = createRedactor(evidence.config);

@@ -109,7 +109,12 @@ export function validateFailoverRequest(config: Config, request: FailoverRequest
   selectGroups(config, request);
 }
 
-function validateNames({ instances, directors }: Config, { instance, to }: FailoverRequest): void {
+function validateNames({ instances, directors, bgp }: Config, { instance, to }: FailoverRequest): void {
+  const announced = bgp?.announcements.find(({ name }) => instances.length === 0 || [instance].flat().includes(name));
+  if (announced !== undefined && !instances.some(({ name }) => name === announced.name)) {
+    const hint = `to take a director out, list only the others in bgp.announce.${announced.name}.directors, and run lvsctl apply`;
+    throw new FailoverRefusedError(`${announced.name} is announced by BGP, and has no MASTER to move`, [hint], true);
+  }
   if (instances.length === 0) throw new FailoverRefusedError('the topology has no VRRP instance', [], true);
   const names = instances.map(({ name }) => name);
   const unknown = [instance ?? []].flat().find((name) => !names.includes(name));

@@ -13,6 +13,7 @@ import {
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
+import { findAnnouncementObjections } from './announcing-directors.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
 
 export interface MaintainedHost {
@@ -108,7 +109,10 @@ export function previewBatches(
     const next = chooseNextBatch(config, states, waiting, getBatchSize(sizes, batches.length, hosts.length));
     if (next.hosts.length === 0) return { batches, objections: next.objections };
     const directors = next.hosts.filter(({ isDirector }) => isDirector);
-    const objections = directors.flatMap(({ name }) => findExternalVipRisks(config, states, name).objections);
+    const objections = directors.flatMap(({ name }) => [
+      ...findExternalVipRisks(config, states, name).objections,
+      ...findAnnouncementObjections(config, name),
+    ]);
     if (objections.length > 0) return { batches, objections };
     batches.push(next.hosts.map(({ name }) => name));
     waiting = waiting.slice(next.hosts.length);

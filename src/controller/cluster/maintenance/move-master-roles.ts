@@ -17,6 +17,7 @@ import {
 import type { PollClock } from '../poll-clock.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { verifyState } from '../verify/state-verification.ts';
+import { findAnnouncementObjections } from './announcing-directors.ts';
 import { type DirectorConnections, fetchAllStates, fetchAllViews } from './director-connections.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
@@ -46,6 +47,8 @@ export async function evacuateDirector(options: EvacuationOptions): Promise<Host
   const { config, connections, director, time } = options;
   if (!hasSuccessor(config))
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
+  const [objection] = findAnnouncementObjections(config, director);
+  if (objection !== undefined) return { why: objection, hints: [] };
   const blocker = await checkExternalVips(options);
   if (blocker !== null) return blocker;
   for (;;) {

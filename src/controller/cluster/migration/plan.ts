@@ -140,6 +140,11 @@ function listRefusals(
       !isIntermediateConfig(state.director, state.configHash),
   );
   return [
+    ...(request.config.bgp === undefined
+      ? []
+      : [
+          `${director}: keepalived cannot announce VIPs, so a topology with \`bgp\` cannot be migrated; apply it without that section first.`,
+        ]),
     ...(back && !own.wasKeepalived && own.speaks !== 'keepalived'
       ? [`${director}: cannot go back to keepalived, because lvsctl did not migrate this director.`]
       : []),

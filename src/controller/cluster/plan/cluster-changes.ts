@@ -79,6 +79,7 @@ function omitEntries(config: Config): Config {
     directors: [],
     realservers: [],
     externalVips: undefined,
+    bgp: config.bgp && { ...config.bgp, peers: [], announcements: [] },
     scripts: [],
     instances: [],
     syncGroups: [],
@@ -114,6 +115,8 @@ function describeDifference(difference: SettingDifference, old: Config, wanted: 
   const { path, before, after } = difference;
   const [section = '', name = ''] = path;
   const word = ENTRY_WORDS.get(section);
+  const whole = section === 'bgp' && path.length === 3 && (before === undefined || after === undefined);
+  if (whole) return describeBgpEntry(difference);
   if (word === undefined) return { sign: '~', path, what: describeNewValue(section, path.slice(1), difference) };
   const subject = `${word} ${name}`;
   const changed: ClusterChange = { sign: '~', path, what: describeNewValue(subject, path.slice(2), difference) };
@@ -128,6 +131,16 @@ function describeDifference(difference: SettingDifference, old: Config, wanted: 
     };
   const member = describeServiceMember(path, present);
   return member === null ? changed : { sign, path, what: `${subject}: ${member}` };
+}
+
+function describeBgpEntry({ path, before, after }: SettingDifference): ClusterChange {
+  const entry = before ?? after;
+  const isPeer = path[1] === 'peers';
+  const read = (key: string): string => formatSetting((isSettings(entry) && entry.get(key)) || '', [...path, key]);
+  const what = isPeer
+    ? `bgp peer ${path[2]} (${read('address')}, AS ${read('asn')})`
+    : `announcement ${path[2]} ${read('vips')}`;
+  return { sign: before === undefined ? '+' : '-', path, what };
 }
 
 function describeNewValue(

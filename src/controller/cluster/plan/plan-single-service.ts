@@ -3,6 +3,7 @@
  * topology. All other topology changes are left for a full apply. Does no I/O.
  */
 
+import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { areOverlapping } from '../../../model/config/listeners.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
@@ -25,10 +26,12 @@ export function mergeSingleService(running: Config, topology: Config, name: stri
     ...running.instances.flatMap((instance) => [...instance.vips, ...instance.extraVips]),
     ...running.directors.flatMap((director) => director.vips),
   ];
-  const held = [...vips.map(({ address }) => address), ...(running.externalVips ?? [])];
+  const held = [...vips.map(({ address }) => address), ...(running.externalVips ?? []), ...listAnnouncedVips(running)];
   const unassigned = wanted?.listen.find(({ address }) => !held.includes(address));
   if (unassigned)
     return { problem: `it listens on ${unassigned.address}, which is not a VIP of the running cluster yet` };
+  const isAnnounced = wanted?.listen.some(({ address }) => listAnnouncedVips(running).includes(address)) ?? false;
+  if (isAnnounced !== (wanted?.announced ?? false)) return { problem: 'its VIP moves to or from `bgp`' };
   const conflicting = others.find(({ listen }) =>
     listen.some((listener) => wanted?.listen.some((own) => areOverlapping(own, listener)) ?? false),
   );

@@ -6,6 +6,7 @@
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
+import { listBgpWarnings } from '../../host/operations/bgp-preconditions.ts';
 import { listCommandWarnings } from '../../host/operations/command-preconditions.ts';
 import { listConflictWarnings, listMissingRipWarnings } from '../../host/operations/conflict-warnings.ts';
 import { listConnectionTableWarnings } from '../../host/operations/connection-table-size.ts';
@@ -134,6 +135,7 @@ function planHost(
   ];
   const warnings = [
     listConflictWarnings,
+    listBgpWarnings,
     listMissingRipWarnings,
     listVrrpFaultWarnings,
     listCommandWarnings,

@@ -1,6 +1,7 @@
 /** Finds the changes between two configurations that cut connections or move traffic. Does no I/O. */
 
 import { type Address, formatEndpoint } from '../../../model/address.ts';
+import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
@@ -10,6 +11,7 @@ import { acceptsPort, getServiceFamily } from '../../../model/config/listeners.t
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listMembers } from '../removed-hosts/removed-host-records.ts';
+import { listBgpWarnings } from './bgp-warnings.ts';
 
 export interface TrafficWarning {
   /** The topology keys of the entry that the warning is about. */
@@ -38,15 +40,17 @@ export function listTrafficWarnings(before: Config, after: Config): TrafficWarni
         what: `vrrp ${instance.name}: ${text}`,
       })),
     ),
+    ...listBgpWarnings(before, after),
     ...warnOfHosts(before, after),
     ...warnOfReplacedMachines(before, after),
     ...warnOfKernelSettings(before, after),
   ];
 }
 
-function listVips({ instances, directors }: Config): Address[] {
+function listVips(config: Config): Address[] {
+  const { instances, directors } = config;
   const vips = [...instances.flatMap(listInstanceVips), ...directors.flatMap((director) => director.vips)];
-  return [...new Set(vips.map(({ address }) => address))];
+  return [...new Set([...vips.map(({ address }) => address), ...listAnnouncedVips(config)])];
 }
 
 function listInstanceVips({ vips, extraVips }: InstanceConfig): InstanceConfig['vips'] {

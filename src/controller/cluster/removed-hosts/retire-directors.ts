@@ -4,12 +4,14 @@
  * would become a second MASTER.
  */
 
+import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listHeldExternalVips } from '../../../model/status/external-vips.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
 import { createHostFailure, type HostFailure } from '../host-failure.ts';
+import { findRemovalObjections } from '../maintenance/announcing-directors.ts';
 import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
 import { handOverRoles, listMasterInstances } from './hand-over-roles.ts';
 import { type ClusterMember, findSameMachine, isStillMember } from './removed-host-records.ts';
@@ -29,7 +31,11 @@ const SILENCE_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 
 /** Stores the list of all removed hosts on the directors, and retires the removed directors. */
-export async function retireRemovedDirectors(run: Run, directors: readonly HostRun[]): Promise<boolean> {
+export async function retireRemovedDirectors(
+  run: Run,
+  directors: readonly HostRun[],
+  config: Config,
+): Promise<boolean> {
   if (run.shared.removed === undefined) return true;
   const { hosts, members } = run.shared.removed;
   if (!(await saveRemovedHosts(run, directors, hosts))) return false;
@@ -40,7 +46,7 @@ export async function retireRemovedDirectors(run: Run, directors: readonly HostR
       if (run.stopping()) return false;
       const isRetired =
         'host' in session
-          ? await retireDirector(run, directors, session, members)
+          ? await retireDirector(run, directors, session, members, config)
           : await requireSilence(run, directors, session.removed, session.failure);
       const cause = 'failure' in session ? session.failure.message : null;
       if (!isRetired || !(await recordCleanUp(run, directors, session.removed, cause))) return false;
@@ -58,12 +64,13 @@ async function retireDirector(
   directors: readonly HostRun[],
   session: Extract<RemovedHostSession, { host: unknown }>,
   members: readonly ClusterMember[],
+  config: Config,
 ): Promise<boolean> {
   const { host, removed } = session;
   const machine = describeMachine(session);
   if (isStillMember(members, machine)) return true;
   const isOurs = [removed.cluster, host.target.wanted.cluster].includes(host.facts.directorOf ?? '');
-  const [objection] = isOurs ? findExternalVipObjections(directors, host) : [];
+  const [objection] = isOurs ? findObjections(config, directors, host) : [];
   if (objection !== undefined)
     return failHost(run, host, createHostFailure(removed.name, `cannot remove this director: ${objection}`));
   if (isOurs && !(await handOverRoles(run, directors, host))) return false;
@@ -71,15 +78,18 @@ async function retireDirector(
   return findSameMachine(members, machine).length > 0 ? uninstallAgent(run, host) : destroyDirector(run, host);
 }
 
-/** Lists the external VIPs that the remaining directors need and that are still only on the removed one. */
-function findExternalVipObjections(directors: readonly HostRun[], { facts }: HostRun): readonly string[] {
+/** Lists the external and announced VIPs that the remaining directors cannot serve without the removed one. */
+function findObjections(config: Config, directors: readonly HostRun[], { facts }: HostRun): readonly string[] {
   const own = facts.agent?.state;
   if (own == null) return [];
   const endpoints = directors.flatMap(({ target }) => target.wanted.director?.endpoints ?? []);
   const used = new Set(endpoints.map(({ address }) => address));
   const externalVips = [...used].filter((address) => listHeldExternalVips(own).includes(address));
-  const states = [own, ...directors.flatMap((director) => director.facts.agent?.state ?? [])];
-  return findExternalVipRisks({ externalVips }, states, own.director).objections;
+  const others = directors.flatMap((director) => director.facts.agent?.state ?? []);
+  return [
+    ...findExternalVipRisks({ externalVips }, [own, ...others], own.director).objections,
+    ...findRemovalObjections(config, own, others),
+  ];
 }
 
 /** Fails if a removed director that SSH cannot reach still runs, because nothing would keep it from being MASTER. */

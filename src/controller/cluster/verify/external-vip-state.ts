@@ -1,8 +1,10 @@
 /** Verifies that a director has each external VIP that clients or NAT replies need. Does no I/O. */
+
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { listLeasedVips } from '../../../model/status/announcements.ts';
 import {
   findExternalVipHolders,
   findExternalVipInterface,
@@ -36,6 +38,7 @@ export function listServedAddresses({ directors }: Config, state: AgentState): s
     ...state.vrrp.instances.flatMap((instance) => (instance.state === 'MASTER' ? instance.vips : [])),
     ...(directors.find(({ name }) => name === state.director)?.vips ?? []).map(({ address }) => address),
     ...listHeldExternalVips(state),
+    ...listLeasedVips(state),
   ];
 }
 

@@ -2,7 +2,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { hasCode } from './state-finding.ts';
+import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import { verifyState } from './state-verification.ts';
 
 /** Lists the alarms of `status`. Its tables show failing checks, and a result that is pending is no alarm. */
@@ -11,7 +11,7 @@ export function listAlarms(findings: readonly VerificationFinding[], views: read
     if (hasCode(finding, 'state.agent_unreadable'))
       return !views.find(({ director }) => director === finding.director)?.foreign;
     if (finding.severity === 'not-verified')
-      return hasCode(finding, 'state.master_unknown', 'state.external_vip_unknown');
+      return hasCode(finding, 'state.master_unknown', 'state.external_vip_unknown', 'state.announcer_unknown');
     // The agent has its own alarm for the rules of blocks.
     return !hasCode(finding, 'state.realserver_down', 'state.block_rules_failed');
   };
@@ -27,7 +27,7 @@ export function findDirectorProblem(config: Config, views: readonly DirectorView
   const problems = verifyState(config, views).filter((finding) => {
     if (finding.director === null)
       return own.some(({ name }) => name === finding.instance) && !hasCode(finding, 'state.unlisted_instance');
-    if (finding.director !== director) return false;
+    if (finding.director !== director || concernsAnnouncement(finding)) return false;
     if (finding.service !== null) return hasCode(finding, 'state.table_not_programmed');
     return finding.severity !== 'warning' || hasCode(finding, 'state.not_applied', 'state.config_outdated');
   });

@@ -8,6 +8,16 @@ import { hasCode } from './state-finding.ts';
 const REPORT_DELAY_MS = 1_500;
 /** A starting agent waits up to 2 s for its peers, which send a message every second. */
 const PEER_DELAY_MS = 3_000;
+/** A BGP session needs a few seconds after a reset. A joining director also waits for its link, checks and resync. */
+const ANNOUNCEMENT_DELAYS_MS: Readonly<Record<string, number>> = {
+  'state.announcement_pending': 60_000,
+  'state.not_announced': 20_000,
+  'state.route_not_exported': 20_000,
+  'state.session_down': 10_000,
+  'state.bfd_down': 5_000,
+  'state.withdrawn': PEER_DELAY_MS,
+  'state.tables_differ': PEER_DELAY_MS,
+};
 /** Limits every wait, because the interval of a check may be as long as a day. */
 const MAX_SETTLE_MS = 60_000;
 
@@ -27,7 +37,7 @@ export function createSettleTimes(config: Config, awaitsRecovery: boolean): (fin
     if (hasCode(finding, 'state.table_not_programmed', 'state.fault')) return REPORT_DELAY_MS;
     return hasCode(finding, 'state.peer_not_heard') ? PEER_DELAY_MS : electionMs;
   };
-  return (finding) => Math.min(getSettleMs(finding), MAX_SETTLE_MS);
+  return (finding) => Math.min(ANNOUNCEMENT_DELAYS_MS[finding.code] ?? getSettleMs(finding), MAX_SETTLE_MS);
 }
 
 /** Lists the time that each check and tracked script needs to change its verdict in either direction. */

@@ -13,8 +13,22 @@ const NOTICE_SEVERITIES = {
   'state.takeover_pending': 'not-verified',
 } as const;
 
+const ANNOUNCEMENT_SEVERITIES = {
+  'state.not_announced': 'failure',
+  'state.route_not_exported': 'failure',
+  'state.announcement_pending': 'failure',
+  'state.announcer_unknown': 'not-verified',
+  'state.routes_unknown': 'not-verified',
+  'state.few_announcers': 'warning',
+  'state.withdrawn': 'warning',
+  'state.session_down': 'warning',
+  'state.bfd_down': 'warning',
+  'state.tables_differ': 'warning',
+} as const;
+
 const SEVERITIES = {
   ...NOTICE_SEVERITIES,
+  ...ANNOUNCEMENT_SEVERITIES,
   'state.agent_unreadable': 'not-verified',
   'state.not_applied': 'warning',
   'state.vrrp_not_running': 'failure',
@@ -61,4 +75,8 @@ export function hasCode(finding: VerificationFinding, ...codes: readonly StateCo
 
 export function isNotice({ code }: VerificationFinding): boolean {
   return code in NOTICE_SEVERITIES;
+}
+
+export function concernsAnnouncement({ code }: VerificationFinding): boolean {
+  return code in ANNOUNCEMENT_SEVERITIES;
 }

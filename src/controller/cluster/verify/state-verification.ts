@@ -9,6 +9,7 @@ import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { verifyAnnouncements } from './announcement-state.ts';
 import { verifyBlocks } from './block-state.ts';
 import { describeUnreadable, verifyDirector } from './director-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
@@ -32,6 +33,7 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Ver
     ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
     ...verifyUnlistedInstances(config, views),
     ...verifyExternalVips(config, views),
+    ...verifyAnnouncements(config, views),
     ...verifyBlocks(config, views),
     ...views.flatMap(({ director, state }) => {
       if (state === null) return [];

@@ -1,6 +1,7 @@
 /**
- * Decides whether a command may report success after a verification. It may not if clients fail, or if the directors do
- * not hear each other. A fault of a director that serves no clients is a warning. Does no I/O.
+ * Decides whether a command may report success after a verification. It may not if clients fail, if the directors do
+ * not hear each other, or if one exports no route. A fault of a director that serves no clients is a warning. Does no
+ * I/O.
  */
 
 import type { Config } from '../../../model/config/config.ts';
@@ -11,7 +12,7 @@ import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { listServedAddresses } from './external-vip-state.ts';
 import { indexServices, listServiceChecks } from './service-lookup.ts';
-import { hasCode } from './state-finding.ts';
+import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 
 /** What a command knows about the time before its change. */
@@ -56,7 +57,7 @@ function failsCommand(
   history: ChangeHistory,
 ): boolean {
   if (finding.severity !== 'failure') return false;
-  if (finding.director === null) return true;
+  if (finding.director === null || concernsAnnouncement(finding)) return true;
   if (
     hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict', 'state.route_missing')
   )

@@ -5,6 +5,8 @@
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { BGP_PASSWORD } from '../../../model/config/bgp.ts';
+import type { BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
 import { replaceCheckSecrets } from '../../../model/config/check-secrets.ts';
 import type { AlertsConfig, Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
@@ -31,6 +33,7 @@ export async function resolveSecrets(config: Config): Promise<Config> {
   const resolvedConfig: Config = {
     ...config,
     instances: await Promise.all(config.instances.map((instance) => mapVariants(instance, resolveInstanceSecrets))),
+    ...(config.bgp && { bgp: { ...config.bgp, peers: await Promise.all(config.bgp.peers.map(resolvePeerPassword)) } }),
     alerts: await resolveAlertSecrets(config.alerts),
     services: await resolveCheckSecrets(config.services),
   };
@@ -53,6 +56,16 @@ async function resolveInstanceSecrets(instance: InstanceConfig): Promise<Instanc
     authentication: authentication && { ...authentication, pass: await resolveSecret(authentication.pass) },
     hmac: hmac && { ...hmac, key: await resolveSecret(hmac.key) },
   };
+}
+
+async function resolvePeerPassword(peer: BgpPeerConfig): Promise<BgpPeerConfig> {
+  if (peer.password === null) return peer;
+  const password = await resolveSecret(peer.password);
+  if (BGP_PASSWORD.pattern.test(password.value)) return { ...peer, password };
+  throw new Failure(
+    EXIT.badInput,
+    `bgp.peers.${peer.name}.password: BIRD cannot use the value from ${describeReference(peer.password)}; expected ${BGP_PASSWORD.format}`,
+  );
 }
 
 async function resolveAlertSecrets({ smtp, webhook }: AlertsConfig): Promise<AlertsConfig> {

@@ -2,6 +2,7 @@
 
 import { groupServiceLines } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { buildAnnouncementRows, buildSessionRows } from '../../../model/status/announcements.ts';
 import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildExternalVipRows } from '../../../model/status/external-vips.ts';
@@ -62,7 +63,9 @@ export function formatStatus(
   verification: VerificationReport,
   { style }: Output,
 ): string {
-  const owners = [buildVrrpRows(views), buildExternalVipRows(views)].filter((rows) => rows.length > 1);
+  const owners = [buildVrrpRows, buildExternalVipRows, buildAnnouncementRows, buildSessionRows]
+    .map((build) => build(views))
+    .filter((rows) => rows.length > 1);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
   const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
     formatIneffectiveOverride,

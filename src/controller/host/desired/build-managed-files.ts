@@ -1,5 +1,6 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
 
+import { LAST_RESORT_INTERFACE, LEASE_INTERFACE } from '../../../model/config/bgp.ts';
 import { renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import { renderSharesFile } from './cluster-shares-file.ts';
 import {
@@ -109,11 +110,12 @@ ManageForeignRoutes=no
 `;
 
 /**
- * Returns the interfaces that NetworkManager must ignore: the tunnel devices and the agent's virtual MAC interfaces.
+ * Returns the interfaces that NetworkManager must ignore: the tunnel devices and the agent's own interfaces.
  */
 function listManagedInterfaces({ placed, director }: DesiredHost): string[] {
   const tunnels = [...(placed.tunnel6 ? [IPV6_DEVICE] : []), ...(placed.gre ? [GRE_DEVICE] : [])];
-  return ['tunl0', ...tunnels, ...(director?.virtualInterfaces ?? [])];
+  const dummies = director?.bgp ? [LEASE_INTERFACE, LAST_RESORT_INTERFACE] : [];
+  return ['tunl0', ...tunnels, ...(director?.virtualInterfaces ?? []), ...dummies];
 }
 
 function renderNetworkManagerConfig(interfaces: readonly string[]): string {

@@ -240,6 +240,14 @@ export interface DesiredDirector {
   readonly ftpHelper?: { readonly ports: readonly number[]; readonly excludedPorts: readonly number[] };
   /** Set if the agent installs source NAT rules. */
   readonly hasNatRules?: true;
+  /** Absent if the topology has no `bgp` section. */
+  readonly bgp?: {
+    readonly vips: readonly Address[];
+    readonly leaseInterface: string;
+    readonly routers: readonly Address[];
+    /** Absent with an external routing daemon. */
+    readonly birdConfig?: { readonly secret: string };
+  };
   /** Limits of the topology's layout that a plan tells the operator about. */
   readonly notes?: readonly string[];
   /** The fwmark range reserved for the IPVS services that the agent creates for its own use. */

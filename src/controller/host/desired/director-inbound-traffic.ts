@@ -1,6 +1,7 @@
 /** Lists the traffic that a director's firewall must accept, both incoming and forwarded. */
 
 import { getFamily } from '../../../model/address.ts';
+import { type BgpSession, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { getSyncInterface, isSyncActive } from '../../../model/config/connection-sync.ts';
 import { listTranslatedAddresses } from '../../../model/config/connection-tracking.ts';
@@ -15,6 +16,9 @@ import type { InstanceMembership } from './virtual-mac.ts';
 /** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */
 const NEIGHBOUR_SOLICITATION = 135;
 const NEIGHBOUR_ADVERTISEMENT = 136;
+
+/** RFC 4271 section 8.2.1, and RFC 5881 section 4. */
+const [BGP_PORT, BFD_PORT] = [179, 3784];
 
 /** Stands for a director's link-local source address, which the topology does not contain. */
 const LINK_LOCAL_NETWORK = 'fe80::/10';
@@ -31,11 +35,12 @@ export function listDirectorInboundTraffic(
   const holdsIpv6 =
     memberships.some(({ instance }) => instance.family === 6) ||
     director.vips.some(({ address }) => getFamily(address) === 6) ||
-    (config.externalVips ?? []).some((address) => getFamily(address) === 6);
+    [...(config.externalVips ?? []), ...listAnnouncedVips(config)].some((address) => getFamily(address) === 6);
   const neighbours = holdsIpv6 ? [NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT] : [];
   const requests = listClientTraffic(config, memberships, director);
   return [
     ...memberships.flatMap((membership) => listVrrpTraffic(membership, director)),
+    ...listBgpSessions(config, director.name).flatMap(listSessionTraffic),
     ...neighbours.map(
       (port): InboundTraffic => ({ family: 6, protocol: 'icmpv6', port, purpose: 'IPv6 neighbour discovery' }),
     ),
@@ -64,6 +69,15 @@ function listVrrpTraffic({ instance, speaker }: InstanceMembership, { name }: Di
     ...(virtualMac.enabled ? { usualInterface: speaker.interface } : { interface: speaker.interface }),
     purpose: 'VRRP',
   }));
+}
+
+function listSessionTraffic({ peer, source }: BgpSession): InboundTraffic[] {
+  const ends = { family: getFamily(peer.address), source: peer.address, destination: source.address };
+  const traffic = { ...ends, interface: source.interface };
+  return [
+    { ...traffic, protocol: 'tcp', port: BGP_PORT, purpose: 'BGP' },
+    ...(peer.bfd === null ? [] : [{ ...traffic, protocol: 'udp', port: BFD_PORT, purpose: 'BFD' } as const]),
+  ];
 }
 
 function listConnectionSyncTraffic(

@@ -1,5 +1,7 @@
 /** Lists the traffic of clients and realservers that a director's firewall must accept. */
+
 import { type Address, getFamily } from '../../../model/address.ts';
+import { listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
 import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
@@ -19,11 +21,15 @@ export function listClientTraffic(
 ): InboundTraffic[] {
   const tracksAll = keepsConntrackEntries(config);
   const untracked = new Set(listUntrackedListeners(config));
+  const sessions = listBgpSessions(config, director.name);
+  const findRouterInterface = (vip: Address): string | undefined =>
+    sessions.find(({ peer }) => getFamily(peer.address) === getFamily(vip))?.source.interface;
   return config.services.flatMap((service) =>
     service.listen.map((listener): InboundTraffic => {
       const { protocol, address } = listener;
       const virtualInterface = findVirtualInterfaceForVip(memberships, address);
-      const usualInterface = findVipInterface(address, config, director);
+      const usualInterface =
+        findVipInterface(address, config, director) ?? (service.announced && findRouterInterface(address));
       const isTracked = service.mode === 'nat' && (tracksAll || usesFtpHelper(service, listener));
       return {
         family: getFamily(address),

@@ -1,6 +1,7 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
 
 import { formatEndpoint } from '../../../model/address.ts';
+import { LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { keepsConntrackEntries } from '../../../model/config/connection-tracking.ts';
@@ -17,6 +18,7 @@ import { countDestinations } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
 import { serializeAgentConfig } from './agent-config.ts';
+import { renderBirdConfig } from './bird-config.ts';
 import type { DesiredDirector, DesiredInstance, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
@@ -48,6 +50,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
     modules: [
       ...(usesIpvs ? [...listIpvsModules(config, localListeners), ...listNatModules(config)] : []),
       ...(virtual.length > 0 ? [{ name: 'macvlan', required: true }] : []),
+      ...(config.bgp ? [{ name: 'dummy', required: true }] : []),
     ],
     sysctls: {
       ...buildDirectorSysctls(config, director),
@@ -68,6 +71,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       ],
       endpoints: config.services.flatMap(({ listen }) => listen),
       ...buildNatSettings(config),
+      ...buildBgpSettings(config, director),
       ...(notes.length > 0 && { notes }),
       reservedMarks: getReservedMarks(config.ipvs),
       interfaces: director.dips.map((dip) => ({ name: dip.interface, address: dip.address })),
@@ -97,6 +101,13 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       configText: serializeAgentConfig(shared, director.name),
     },
   };
+}
+
+function buildBgpSettings(config: Config, director: DirectorConfig): Pick<DesiredDirector, 'bgp'> {
+  if (config.bgp === undefined) return {};
+  const routers = listBgpSessions(config, director.name).map(({ peer }) => peer.address);
+  const managed = config.bgp.daemon === 'bird' && { birdConfig: { secret: renderBirdConfig(config, director) } };
+  return { bgp: { vips: listAnnouncedVips(config), leaseInterface: LEASE_INTERFACE, routers, ...managed } };
 }
 
 function formatListeners({ mark, listen }: ServiceConfig): string[] {

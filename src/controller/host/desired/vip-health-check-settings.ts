@@ -73,14 +73,14 @@ function buildProbeSysctls(
 
 /**
  * Returns the interface of a VIP according to the topology. Returns undefined if the VIP's instance uses a virtual MAC,
- * because the VIP is then on a separate interface. The interface of an external VIP is unknown too.
+ * because the VIP is then on a separate interface. The interface of an external or announced VIP is unknown too.
  */
 export function findVipInterface(
   vip: Address,
-  { instances, externalVips }: Config,
+  { instances, externalVips, bgp }: Config,
   director: DirectorConfig,
 ): string | undefined {
-  if (externalVips?.includes(vip)) return undefined;
+  if (externalVips?.includes(vip) || bgp?.announcements.some(({ vips }) => vips.includes(vip))) return undefined;
   const instance = instances.find((config) =>
     [...config.vips, ...config.extraVips].some(({ address }) => address === vip),
   );

@@ -36,6 +36,7 @@ import { type ReplyMarkFacts, replyMarksFact } from './reply-marks.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type AnswerRoute, answerRoutesFact } from './route-lookup.ts';
 import { type RouteFact, routesFact } from './routes.ts';
+import { type RoutingDaemonFacts, type RoutingDaemonQuery, routingDaemonFact } from './routing-daemon.ts';
 import { sysctlFilesFact } from './sysctl-files.ts';
 import { parseSysctls, toSysctlPath } from './sysctls.ts';
 import { type UnitFacts, type UnitQuery, unitsFact } from './systemd-units.ts';
@@ -83,6 +84,8 @@ export interface HostFacts {
   readonly missingForCommands?: CommandRequirements;
   /** The agent's state and installed releases. null if the host is not a director. */
   readonly agent: AgentFacts | null;
+  /** Absent unless the host is a director that announces VIPs, or has done so. */
+  readonly routingDaemon?: RoutingDaemonFacts;
   /** The host's current time. It is read only on directors. */
   readonly clock: ClockFact;
   /** The host's total memory. It is read only on directors. */
@@ -113,6 +116,7 @@ export interface HostQuery {
   readonly scriptUser: string;
   /** Files that will be executed as root, each as an absolute path or as a name in the PATH. */
   readonly rootPrograms: readonly string[];
+  readonly routingDaemon: RoutingDaemonQuery;
   readonly commandRequirements: CommandRequirements | null;
   readonly agent: {
     readonly root: string;
@@ -157,6 +161,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
     ...(agent
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
+          step(routingDaemonFact, query.routingDaemon),
           step(agentFact, agent),
           step(clockFact, null),
         ]
@@ -179,6 +184,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
   const files = parseManagedFiles(texts, paths, marks);
   const records = extractRecords(files, marks);
   const { firewall, natTables } = read(firewallFact);
+  const routingDaemon = read(routingDaemonFact);
   return {
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
@@ -206,6 +212,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     ...(printed.has(missingRequirementsFact.name) && { missingForCommands: read(missingRequirementsFact) }),
     rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
+    ...(routingDaemon && { routingDaemon }),
     clock: read(clockFact),
     ...parseMemory(texts[MEMINFO]),
     isLocked: texts[LOCK_SHELL_FILE] !== undefined,

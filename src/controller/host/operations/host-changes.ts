@@ -13,6 +13,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { agentReleaseOperation } from './agent-release.ts';
 import { agentOperation } from './agent-service.ts';
+import { configureBird, restoreBird } from './bird-service.ts';
 import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
 import { hostRouteOperation } from './default-route.ts';
@@ -63,7 +64,9 @@ const OPERATIONS: readonly Operation[] = [
   agentReleaseOperation,
   peerSyncKeyOperation,
   startUnconfinedService,
+  configureBird,
   agentOperation,
+  restoreBird,
   removeUnconfinedService,
   staleHoldsOperation,
 ];

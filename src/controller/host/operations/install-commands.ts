@@ -56,6 +56,12 @@ export function listInstallCommands(
   ];
 }
 
+export function formatBirdInstallation(system: SystemFacts): string {
+  const own = findDistribution(system);
+  if (own === undefined) return 'Install the package of BIRD 2 (Debian: bird2).';
+  return `Install the package:\n    ${own.install} ${own.ids.includes('debian') ? 'bird2' : 'bird'}`;
+}
+
 function findDistribution({ distribution }: SystemFacts): Distribution | undefined {
   return DISTRIBUTIONS.find(({ ids }) => ids.some((id) => distribution.includes(id)));
 }

@@ -5,6 +5,7 @@ import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
+import { findBgpProblems } from './bgp-preconditions.ts';
 import { findCommandProblems } from './command-preconditions.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { listFirewallProblems } from './firewall/messages.ts';
@@ -35,6 +36,7 @@ export function checkPreconditions(
     ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
       .map(({ name }) => describeMissingModule(name, facts)),
+    ...findBgpProblems(desired, facts),
     ...findShareConflicts(desired, facts),
     ...findIpv6Problems(desired, facts),
     ...desired.onLink.flatMap((address) => checkOnLink(address, facts)),

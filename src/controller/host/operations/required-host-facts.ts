@@ -2,6 +2,7 @@
 
 import { getFamily } from '../../../model/address.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, UNCONFINED_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
+import { BIRD_SUFFIXES, BIRD_UNIT } from '../desired/bird-config.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
 import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
@@ -53,6 +54,7 @@ function listAnswerQueries({ serves }: DesiredHost): HostQuery['answers'] {
 
 export function buildHostQuery(desired: DesiredHost, release: string | null): HostQuery {
   const hasAgent = desired.director !== null || desired.wasDirector === true;
+  const bgp = desired.director?.bgp;
   return {
     modules: desired.modules.map(({ name }) => name),
     sysctls: [
@@ -78,6 +80,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
         'systemd-networkd.service',
         'NetworkManager.service',
         ...CONFLICTING_UNITS,
+        ...(bgp ? [BIRD_UNIT] : []),
       ].map((name) => ({
         name,
         socket: null,
@@ -88,7 +91,8 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ].slice(0, hasAgent ? undefined : -3),
     table: RETURN_TABLE,
     ...(desired.placed.returnRoute && { replyMarks: renderReplyMarkQuery(getFamily(desired.placed.returnRoute.rip)) }),
-    destinations: [...desired.onLink, ...listIpv6Destinations(desired)],
+    destinations: [...desired.onLink, ...listIpv6Destinations(desired), ...(bgp?.routers ?? [])],
+    routingDaemon: { isWanted: bgp !== undefined, header: HEADER_MARK, unit: BIRD_UNIT, suffixes: BIRD_SUFFIXES },
     answers: listAnswerQueries(desired),
     ipv6: desired.placed.returnRoute ? true : { ifFileExists: MANAGED_PATHS.realserverScript },
     interfaces: ['tunl0', IPV6_DEVICE, ...(desired.director?.interfaces.map(({ name }) => name) ?? [])],

@@ -32,6 +32,7 @@ function isAlreadyForwarded(
   const vips = [
     ...state.vrrp.instances.flatMap((instance) => instance.vips),
     ...(state.externalVips ?? []).map((vip) => vip.address),
+    ...(state.bgp?.announcements ?? []).flatMap((announcement) => announcement.vips),
   ];
   const checked = state.checks.some((check) => check.service === service && check.realserver === name);
   return state.ipvs.services.some(

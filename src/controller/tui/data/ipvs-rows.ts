@@ -24,7 +24,8 @@ export function nextPerspective(current: Perspective, directors: number): Perspe
 }
 
 export function formatPerspective({ directors }: LiveCluster, current: Perspective): string {
-  if (current === SERVING_DIRECTOR) return 'serving director';
+  if (current === SERVING_DIRECTOR)
+    return directors.some(({ state }) => state?.bgp) ? 'one director only' : 'serving director';
   return directors[current] === undefined ? 'side by side' : directors[current].name;
 }
 

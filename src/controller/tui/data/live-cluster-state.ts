@@ -1,6 +1,7 @@
 /** The live cluster data of `lvsctl top`: each director's latest state and its arrival time. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { listLeasedVips } from '../../../model/status/announcements.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
@@ -172,6 +173,8 @@ export function isServingKnown(cluster: LiveCluster, nowMs: number, everyMs: num
   const held = [
     ...known.flatMap(({ vrrp }) => vrrp.instances.map(({ name }) => masters.some((master) => master.name === name))),
     ...listExternalVips(known).map((vip) => findExternalVipHolders(current, vip).length > 0),
+    // A director that does not respond may still get its share of an announced VIP.
+    ...known.flatMap(listLeasedVips).map(() => false),
   ];
   return held.length > 0 && held.every(Boolean);
 }

@@ -45,9 +45,12 @@ export function buildVipPanel(context: PanelContext): Panel {
   const detail = DETAILS.find((candidate) => fits(buildVipLines(shown, candidate, context))) ?? 'holder';
   const sync = buildSyncLine(context);
   const all = [...buildVipLines(shown, detail, context), ...ordered.slice(area.height).map(() => []), ...external];
+  const empty = cluster.directors.some(({ state }) => state?.bgp)
+    ? 'announced: see lvsctl status'
+    : 'no VRRP instances';
   const lines = [
     ...limitLines<Segment[]>(all, area.height, (count) => [{ text: `${count} more VIPs (press 4)`, tone: 'dim' }]),
-    ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, 'no VRRP instances'), tone: 'dim' } as const]] : []),
+    ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, empty), tone: 'dim' } as const]] : []),
     ...(fits(sync) ? sync : buildSyncLine(context, { isShort: true })),
   ];
   return {

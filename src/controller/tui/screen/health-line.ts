@@ -1,5 +1,7 @@
 /** Renders the line that says whether the cluster is healthy and, if it is not, why. Does no I/O. */
+
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { listLeasedVips } from '../../../model/status/announcements.ts';
 import { listExternalVips } from '../../../model/status/external-vips.ts';
 import { assessHealth, type Verdict } from '../data/cluster-health.ts';
 import type { LiveCluster, Problem } from '../data/live-cluster-state.ts';
@@ -83,6 +85,7 @@ function countHealthyParts(states: readonly AgentState[]): string {
   const vips = new Set([
     ...states.flatMap(({ vrrp }) => vrrp.instances.flatMap((instance) => instance.vips)),
     ...listExternalVips(states),
+    ...states.flatMap(listLeasedVips),
   ]);
   const [services, realservers, checked] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const { realserver } of states.flatMap(({ checks }) => checks)) checked.add(realserver);

@@ -8,6 +8,7 @@ import { formatEndpoint } from '../../address.ts';
 import type { AlertsConfig, Config, DirectorConfig, IpvsConfig, RealserverConfig } from '../config.ts';
 import { getSyncThreshold } from '../connection-sync.ts';
 import { omitUnusedDestinations, type WithVariants } from '../per-director.ts';
+import { describeBgp } from './describe-bgp.ts';
 import { describeInstance, describeVip } from './describe-instance.ts';
 import { describeService } from './describe-service.ts';
 import { areSettingsEqual, formatDuration, isSettings, type Settings, toNamedSettings, toSettings } from './setting.ts';
@@ -25,6 +26,7 @@ export function describeConfig(config: Config): Settings {
     syncGroups: describeByName(syncGroups, (group) => ({ ...group, name: null })),
     services: describeByName(services, (service) => describeService(omitUnusedDestinations(service))),
     ...rest,
+    bgp: config.bgp && describeBgp(config.bgp, directors.length),
     sync: { ...config.sync, threshold: getSyncThreshold(config.sync), byPackets: null },
     ipvs: describeIpvs(ipvs),
     alerts: describeAlerts(alerts),

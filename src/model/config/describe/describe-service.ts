@@ -28,6 +28,7 @@ export function describeService(service: ServiceConfig): object {
     failOpen: { share: `${Math.round(failOpenShare * 100)}%` },
     sorry: sorry && describeSorry(sorry),
     name: null,
+    announced: null,
   };
 }
 

@@ -61,6 +61,9 @@ function selectSyncFamily({ sync, directors }: RawTopology): Family {
  */
 const SYNC_SOCKET_BYTES = 4 * 1024 * 1024;
 
+/** A router can move a connection, or send its ICMP error, to a director that has no entry for it. */
+export const ECMP_SYSCTLS = { sloppy_tcp: '1', sloppy_sctp: '1', schedule_icmp: '1' } as const;
+
 /**
  * Returns the default IPVS sysctls (Documentation/networking/ipvs-sysctl.rst). Two of them ensure that a drained
  * realserver (weight 0) gets no new connections:
@@ -78,6 +81,7 @@ function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, st
     expire_nodest_conn: '0',
     backup_only: '0',
     sloppy_tcp: '0',
+    ...(rawTopology.bgp && ECMP_SYSCTLS),
     ...(rawTopology.sync.enabled ? { sync_sock_size: String(SYNC_SOCKET_BYTES) } : {}),
   };
 }

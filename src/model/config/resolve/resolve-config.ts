@@ -9,6 +9,7 @@ import { resolveFilePath } from '../file-path.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import type { TrackScriptConfig } from '../vrrp-instance.ts';
 import { resolveAlerts } from './alerts.ts';
+import { resolveBgp } from './bgp.ts';
 import { resolveConnectionSync, resolveIpvs } from './ipvs-settings.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { resolveRunAs } from './run-as.ts';
@@ -30,6 +31,7 @@ export function resolveConfig(context: ResolveContext): Config {
     directors: resolveDirectors(context),
     realservers: resolveRealservers(context),
     ...(rawTopology.external_vips.length > 0 && { externalVips: rawTopology.external_vips }),
+    ...(rawTopology.bgp && { bgp: resolveBgp(rawTopology.bgp, context) }),
     scripts: resolveScripts(rawTopology),
     instances: resolveInstances(context),
     syncGroups: resolveSyncGroups(context),

@@ -11,6 +11,7 @@ import { hasSeveralPorts } from '../listeners.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../schema/virtual-service.ts';
 import type { DestinationConfig, RealserverNotifyConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
+import { collectAnnouncedVips } from './bgp.ts';
 import { assignMarks } from './firewall-marks.ts';
 import { resolveCheck } from './health-check.ts';
 import type { ResolveContext } from './resolve-context.ts';
@@ -26,6 +27,7 @@ interface Lookups {
   readonly rawTopology: RawTopology;
   readonly realservers: ReadonlyMap<string, RawTopology['realservers'][number][1]>;
   readonly groups: ReadonlyMap<string, readonly string[]>;
+  readonly announcedVips: ReadonlySet<string>;
 }
 
 export function resolveServices({ rawTopology }: ResolveContext): ServiceConfig[] {
@@ -34,6 +36,7 @@ export function resolveServices({ rawTopology }: ResolveContext): ServiceConfig[
     rawTopology,
     realservers: new Map(rawTopology.realservers),
     groups: new Map(rawTopology.groups),
+    announcedVips: collectAnnouncedVips(rawTopology),
   };
   return rawTopology.services.map(([name, raw]) => resolveService(name, raw, marks.get(name) ?? null, lookups));
 }
@@ -47,12 +50,14 @@ export function hasFallbackFlag(scheduler: string): boolean {
 }
 
 function resolveService(name: string, raw: RawService, mark: number | null, lookups: Lookups): ServiceConfig {
-  const { scheduler } = raw;
+  const isAnnounced = raw.listen?.some(({ address }) => lookups.announcedVips.has(address)) ?? false;
+  const scheduler = raw.scheduler ?? getDefaultScheduler(raw, isAnnounced);
   return {
     name,
     listen: raw.listen ?? [],
     mark,
     ...(raw.fwmark?.external && { externalMark: { family: getServiceFamily(raw) } }),
+    ...(isAnnounced && { announced: true }),
     mode: raw.mode,
     ...(raw.source_nat && { sourceNat: raw.source_nat }),
     ...resolveFtpPorts(raw),
@@ -85,6 +90,12 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
   };
 }
 
+/** With the `port` flag, two directors could give a persistent client two realservers before its template is synced. */
+function getDefaultScheduler({ persistence }: RawService, isAnnounced: boolean): NonNullable<RawService['scheduler']> {
+  if (!isAnnounced) return { name: 'wlc', flags: [], fallback: undefined };
+  return { name: 'mh', flags: persistence === undefined ? ['port'] : [], fallback: undefined };
+}
+
 function resolveFtpPorts({ ftp, mode, listen = [] }: RawService): Pick<ServiceConfig, 'ftpPorts'> {
   if (ftp === undefined) return {};
   const singlePorts = listen.flatMap((one) => (one.protocol === 'tcp' && !hasSeveralPorts(one) ? [one.port] : []));
@@ -99,7 +110,7 @@ function resolveFtpPorts({ ftp, mode, listen = [] }: RawService): Pick<ServiceCo
  * - With `drain.persistent: wait`, persistent clients would still be sent to the failed realserver.
  */
 function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
-  return service.scheduler.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
+  return service.scheduler?.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
 }
 
 function resolveRealserverNotify(raw: RawService['notify']): RealserverNotifyConfig {

@@ -4,6 +4,7 @@ import { defaulted, list, named, optional, type Parsed, record, required } from 
 import { hostAddress } from '../parser/network-values.ts';
 import { name, oneOf, text } from '../parser/scalars.ts';
 import { alerts } from './alerts.ts';
+import { bgp } from './bgp.ts';
 import { checkDefaults } from './check-timing-and-target.ts';
 import { dns, ipvs, sync } from './cluster-settings.ts';
 import { director, groups, realserver, sshDefaults } from './hosts.ts';
@@ -70,6 +71,12 @@ export const topology = record(
       'The VRRP instances of the cluster. Each instance is a set of VIPs that fails over between directors.',
       'VRRP instances are optional, because a cluster with a single director cannot fail over.',
       '{ public: { vrid: 51, vips: [192.0.2.100], prefer: [lb1, lb2] } }',
+    ),
+    bgp: optional(
+      bgp,
+      'none',
+      'VIPs that all directors announce by BGP, so that a router spreads the traffic over them (ECMP).',
+      '{ daemon: external, announce: { wide: { vips: [198.51.100.100] } } }',
     ),
     external_vips: defaulted(
       list(hostAddress),

@@ -133,12 +133,12 @@ const serviceKeys = record('a virtual service', {
     'By default the tunnel uses plain IP-in-IP, because that works on every host.',
     '{ type: gue, port: 6080, checksum: false }',
   ),
-  scheduler: defaulted(
+  scheduler: optional(
     scheduler,
-    'wlc',
+    'wlc; on a VIP under `bgp`, mh with the flag `port`, or without that flag if the service has `persistence`',
     'The IPVS scheduler, which chooses the realserver for each new connection.',
-    'The default is wlc (weighted least connections), because it balances the load well even if some requests are slower than others.',
     '{ name: mh, flags: [port], fallback: true }',
+    'The default is wlc (weighted least connections), because it balances the load well even if some requests are slower than others. With mh, all directors choose the same realserver for a connection.',
   ),
   one_packet: defaulted(
     flag,

@@ -1,5 +1,7 @@
 /** Validation rules for addresses. Each VIP and each host address must be assigned only once. */
+
 import { type Address, getFamily } from '../../address.ts';
+import { listAnnouncedVips } from '../bgp.ts';
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import { formatKeyPath } from '../problem-reporter.ts';
@@ -99,13 +101,17 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
 }
 
 function checkListenersUseVips({ config, report }: RuleContext): void {
-  const vips = new Set([...listVipAssignments(config).map(({ vip }) => vip.address), ...(config.externalVips ?? [])]);
+  const vips = new Set([
+    ...listVipAssignments(config).map(({ vip }) => vip.address),
+    ...(config.externalVips ?? []),
+    ...listAnnouncedVips(config),
+  ]);
   for (const { name, listen } of config.services) {
     for (const [index, { address }] of listen.entries()) {
       if (vips.has(address)) continue;
       report(['services', name, 'listen', index], `${address} is not a VIP of any VRRP instance or director`, {
         expected:
-          'an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it',
+          'an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it',
         suggestion: suggestName(address, vips),
       });
     }
@@ -155,7 +161,7 @@ export const ADDRESS_RULES: readonly Rule[] = [
   { requires: [], check: checkDuplicateVips },
   { requires: [], check: checkDuplicateHostAddresses },
   { requires: ['directors'], requiresValidNames: true, check: checkVipIsNotHostAddress },
-  { requires: ['directors', 'vrrp', 'external_vips'], check: checkListenersUseVips },
+  { requires: ['directors', 'vrrp', 'external_vips', 'bgp'], check: checkListenersUseVips },
   { requires: [], check: checkAdvertisedVips },
   { requires: [], check: checkIpv6VipSettings },
 ];

@@ -5,6 +5,8 @@ import type { Finding } from '../validation-problem.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
+import { ANNOUNCED_SERVICE_RULES } from './announced-service-rules.ts';
+import { BGP_RULES } from './bgp-rules.ts';
 import { CONNECTION_SYNC_RULES } from './connection-sync-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
@@ -25,6 +27,8 @@ import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
 const RULES: readonly Rule[] = [
   ...ADDRESS_RULES,
   ...UNMANAGED_RULES,
+  ...BGP_RULES,
+  ...ANNOUNCED_SERVICE_RULES,
   ...INSTANCE_RULES,
   ...VIRTUAL_MAC_RULES,
   ...TRACKER_RULES,

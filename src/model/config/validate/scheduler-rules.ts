@@ -1,5 +1,7 @@
 /** Validation rules for schedulers, their flags, and how they treat a realserver with weight 0. */
+import { compareAddresses } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
+import { countStarvedDestinations, MH_TABLE_SLOTS } from '../mh-table.ts';
 import { findClosestNode } from '../parser/yaml-node-tree.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
@@ -10,7 +12,7 @@ const HASH_SCHEDULERS: readonly string[] = ['sh', 'mh', 'dh'];
 
 function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
   for (const [name, { scheduler }] of rawTopology.services) {
-    if (hasFallbackFlag(scheduler.name)) continue;
+    if (scheduler === undefined || hasFallbackFlag(scheduler.name)) continue;
     const steps = (key: string) => ['services', name, 'scheduler', key];
     const hint = { expected: 'the scheduler sh or mh' };
     if (scheduler.flags.length > 0)
@@ -100,8 +102,8 @@ function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceCon
 }
 
 function warnAboutHashWithPersistence({ config, report }: RuleContext): void {
-  for (const { name, scheduler, persistence } of config.services) {
-    if (persistence === null || !HASH_SCHEDULERS.includes(scheduler)) continue;
+  for (const { name, scheduler, persistence, announced } of config.services) {
+    if (persistence === null || announced || !HASH_SCHEDULERS.includes(scheduler)) continue;
     const message = `scheduler ${scheduler} already keeps a client on one realserver, and all directors compute the same hash; \`persistence\` only adds a table of clients, which can differ between directors`;
     report(['services', name, 'persistence'], message, { severity: 'warning' });
   }
@@ -127,11 +129,26 @@ function checkPersistentDrainModes({ config, report }: RuleContext): void {
   }
 }
 
+function warnAboutStarvedRealservers({ config, report }: RuleContext): void {
+  for (const { name, scheduler, realservers, announced } of config.services) {
+    if (scheduler !== 'mh') continue;
+    const added = announced ? realservers.toSorted((a, b) => compareAddresses(a.address, b.address)) : realservers;
+    const starved = countStarvedDestinations(added.map(({ weight }) => weight));
+    if (starved === 0) continue;
+    const message = `with these weights, ${starved} of ${realservers.length} realservers get no traffic, because the others fill the ${MH_TABLE_SLOTS} slots of the mh scheduler`;
+    report(['services', name, 'scheduler'], message, {
+      severity: 'warning',
+      expected: 'smaller weights, such as 1 to 10, or fewer realservers',
+    });
+  }
+}
+
 export const SCHEDULER_RULES: readonly Rule[] = [
   { requires: [], check: checkSchedulerFlags },
   { requires: [], check: checkQuiesceWithoutFallback },
   { requires: [], check: checkQuiesceWithPersistence },
   { requires: [], check: checkRemovalDelay },
   { requires: [], check: warnAboutHashWithPersistence },
+  { requires: [], check: warnAboutStarvedRealservers },
   { requires: [], check: checkPersistentDrainModes },
 ];

@@ -46,7 +46,7 @@ async function retire(cluster, { isReachable }) {
   const messages = [];
   const emit = ({ message }) => message && messages.push(message);
   const run = { hosts, shared: { ...shared, removed }, absent: [], connect, emit, stopping: () => false };
-  return { isDone: await retireRemovedDirectors(run, hosts.slice(0, 1)), messages };
+  return { isDone: await retireRemovedDirectors(run, hosts.slice(0, 1), {}), messages };
 }
 
 describe('a removed director', () => {

@@ -3,8 +3,8 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
 realservers: { web1: { rip: 10.0.0.2 } }
 services: { http: { listen: [10.0.0.9:80, 10.0.0.99:80], mode: dr }, https: { listen: 10.0.0.98:443, mode: dr } }
-#! 4:43: services.http.listen[1]: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
-#! 4:87: services.https.listen: 10.0.0.98 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
+#! 4:43: services.http.listen[1]: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
+#! 4:87: services.https.listen: 10.0.0.98 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # two services use the same listener
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -198,7 +198,7 @@ services:
   y: { listen: 10.0.0.99:80, mode: dr }
 #! 5:35: services.x.mode: 'drr' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
 #! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
-#! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
+#! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # unreachable sorry servers and an unreachable quorum
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }

@@ -116,10 +116,11 @@ function listSyncSysctlComments(config: Config): string[] {
 }
 
 function reportClusterSettings(
-  { alerts, directors, instances, metrics, realservers }: Config,
+  { alerts, bgp, directors, instances, metrics, realservers }: Config,
   secrets: string,
   unsupported: UnsupportedSettings,
 ): void {
+  unsupported.addIf(bgp !== undefined, 'bgp', 'keepalived does not announce VIPs; their services would get no traffic');
   unsupported.addIf(
     alerts.smtp !== null,
     'alerts.smtp',

@@ -1,0 +1,245 @@
+/**
+ * Announces VIPs while this director can serve them. An announcement is a lease: an address with a lifetime, which the
+ * routing daemon exports. A local route accepts the packets, so a withdrawal breaks no connection.
+ */
+
+import type { Address } from '../../model/address.ts';
+import {
+  listAnnouncedVips,
+  listAnnouncementsOf,
+  listBgpSessions,
+  mapAnnouncedServices,
+} from '../../model/config/bgp.ts';
+import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
+import { listExportedVips } from '../../model/status/announcements.ts';
+import type { BgpState } from '../../model/status/bgp-state.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import { TrackedFiles } from '../failover/tracked-files.ts';
+import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { Journal } from '../runtime/journal.ts';
+import { BIRD_SOCKET, BirdClient } from './bird-client.ts';
+import { decideAnnouncement } from './decide-announcement.ts';
+import { LeaseTable } from './lease-table.ts';
+import { SessionMonitor } from './session-monitor.ts';
+import { type AgentObservation, type Observation, SituationReader } from './situation-reader.ts';
+
+const TICK_MS = 1_000;
+/** The time for the routers to move the flows, and for the kernel to send its last connection sync message. */
+const LEAVE_MS = 3_000;
+/** Added to the leases at a restart, because a busy director can need longer than a lease to load the agent. */
+const RESTART_GRACE_MS = 20_000;
+
+export interface AnnouncerOptions {
+  readonly clock: Clock;
+  readonly journal: Journal;
+  readonly announcementNetwork: AnnouncementNetwork;
+  readonly observe: () => AgentObservation;
+  /** Returns a function that gives a hash of the mh tables of the named services. */
+  readonly createDigester: () => (services: readonly string[]) => string;
+  /** Called when what the peers should know has changed. */
+  readonly onChange: () => void;
+}
+
+interface Announcement {
+  readonly config: AnnouncementConfig;
+  readonly services: readonly string[];
+  status: Outcome & { readonly since: number };
+  isDegraded: boolean;
+}
+
+interface Outcome {
+  readonly state: keyof typeof EVENTS;
+  readonly reason: string | null;
+}
+
+const EVENTS = {
+  announced: { level: 'notice', code: 'bgp.announced' },
+  waiting: { level: 'info', code: 'bgp.waiting' },
+  withdrawn: { level: 'warning', code: 'bgp.withdrawn' },
+  failed: { level: 'error', code: 'bgp.failed' },
+} as const;
+
+export class Announcer {
+  readonly #options: AnnouncerOptions;
+  readonly #table: LeaseTable;
+  readonly #files: TrackedFiles;
+  readonly #monitor: SessionMonitor;
+  readonly #situations = new SituationReader();
+  #stored: StoredConfig | null = null;
+  #announcements: readonly Announcement[] = [];
+  #cancelTick = (): void => {};
+
+  constructor(options: AnnouncerOptions) {
+    const { clock, journal } = options;
+    this.#options = options;
+    this.#table = new LeaseTable(options.announcementNetwork);
+    this.#files = new TrackedFiles({ clock, journal, onChange: () => this.#update() });
+    this.#monitor = new SessionMonitor(new BirdClient(BIRD_SOCKET), journal);
+  }
+
+  /** Adopts the leases that the kernel has. Call this after IPVS has the services of new VIPs, or at the start. */
+  configure(stored: StoredConfig | null): void {
+    const services = mapAnnouncedServices(stored?.config ?? { services: [] });
+    const before = new Map(this.#announcements.map((own) => [own.config.name, own.status]));
+    const starting = { state: 'waiting', reason: null, since: this.#options.clock.wall() } as const;
+    this.#stored = stored?.config.bgp === undefined ? null : stored;
+    this.#announcements = (stored === null ? [] : listAnnouncementsOf(stored.config, stored.self)).map((config) => ({
+      config,
+      services: [...(services.get(config.name) ?? [])],
+      status: before.get(config.name) ?? starting,
+      isDegraded: true,
+    }));
+    this.#files.configure(this.#announcements.flatMap(({ config }) => config.track.files));
+    this.#monitor.configure(stored === null ? [] : listBgpSessions(stored.config, stored.self).map(({ peer }) => peer));
+    this.#cancelTick();
+    if (this.#stored === null) this.#tryChange(() => this.#table.removeAll());
+    else this.#tick();
+  }
+
+  /** Withdraws the VIPs that `next` no longer gives this director, and waits. Call this before IPVS gets `next`. */
+  async leave(next: StoredConfig | null): Promise<void> {
+    const kept = new Set(next === null ? [] : listAnnouncementsOf(next.config, next.self).flatMap(({ vips }) => vips));
+    const losesVip = this.#announcements.some(({ config }) => config.vips.some((vip) => !kept.has(vip)));
+    if (!losesVip) return;
+    this.#announcements = this.#announcements
+      .map((own) => ({ ...own, config: { ...own.config, vips: own.config.vips.filter((vip) => kept.has(vip)) } }))
+      .filter(({ config }) => config.vips.length > 0);
+    this.#update();
+    await this.#waitForRouters();
+  }
+
+  /** @param isPermanent - false for a restart. The last-resort routes stay as long as the IPVS table does. */
+  async stop(isPermanent: boolean): Promise<void> {
+    const stored = this.#stored;
+    this.#stored = null;
+    this.#cancelTick();
+    this.#files.stop();
+    this.#monitor.configure([]);
+    if (stored === null) return;
+    const isFlushed = isPermanent && stored.config.ipvs.onStop === 'flush';
+    this.#tryChange(() => {
+      const kernel = this.#table.read();
+      const leases = isPermanent ? new Map() : this.#listLeases(RESTART_GRACE_MS);
+      this.#table.write(kernel, { leases, lastResorts: isFlushed ? new Set() : kernel.lastResorts });
+    });
+    if (!isFlushed) return;
+    await this.#waitForRouters();
+    this.#tryChange(() => this.#table.removeAll());
+  }
+
+  get announcedVips(): string[] {
+    return this.#listFirstVips(({ status }) => status.state === 'announced');
+  }
+
+  /** The first VIP of each announcement for which no peer should rely on this director. */
+  get degradedVips(): string[] {
+    return this.#listFirstVips(({ isDegraded }) => isDegraded);
+  }
+
+  get state(): BgpState | undefined {
+    if (this.#stored === null) return undefined;
+    const getDigest = this.#options.createDigester();
+    const announcements = this.#announcements.map(({ config: { name, vips }, services, status }) => ({
+      name,
+      vips: [...vips],
+      ...status,
+      tableDigest: getDigest(services),
+    }));
+    return { announcements, ...this.#monitor.view };
+  }
+
+  #listFirstVips(isSelected: (announcement: Announcement) => boolean): string[] {
+    return this.#announcements.filter(isSelected).flatMap(({ config }) => config.vips.slice(0, 1));
+  }
+
+  #waitForRouters(): Promise<void> {
+    const { clock } = this.#options;
+    return new Promise((resolve) => clock.setTimer(clock.now() + LEAVE_MS, resolve));
+  }
+
+  #tick(): void {
+    const { clock } = this.#options;
+    this.#cancelTick = clock.setTimer(clock.now() + TICK_MS, () => this.#tick());
+    this.#update();
+    void this.#monitor.poll();
+  }
+
+  #update(): void {
+    const stored = this.#stored;
+    if (stored === null) return;
+    const before = [this.announcedVips, this.degradedVips].join(' ');
+    let outcomes: readonly Outcome[];
+    try {
+      outcomes = this.#converge(stored);
+    } catch (error) {
+      outcomes = this.#announcements.map(() => ({ state: 'failed', reason: (error as Error).message }));
+    }
+    for (const [index, own] of this.#announcements.entries()) this.#record(own, outcomes[index] ?? own.status);
+    if (before !== [this.announcedVips, this.degradedVips].join(' ')) this.#options.onChange();
+  }
+
+  #converge(stored: StoredConfig): Outcome[] {
+    const { clock, observe } = this.#options;
+    const kernel = this.#table.read();
+    const { sessions, problem } = this.#monitor.view;
+    const observation: Observation = {
+      ...observe(),
+      nowMs: clock.now(),
+      stored,
+      kernel,
+      files: this.#files.states(),
+      sessions,
+    };
+    const exported = sessions && listExportedVips(sessions);
+    const [leases, lastResorts] = [new Map<Address, number>(), new Set<Address>()];
+    const outcomes = this.#announcements.map((own) => {
+      const { config, services } = own;
+      const decision = decideAnnouncement(config, this.#situations.read(config, services, observation));
+      own.isDegraded = problem !== null || isDegraded(own, observation, exported);
+      for (const vip of config.vips) {
+        if (decision.state === 'announced') leases.set(vip, config.leaseMs / 1000);
+        const isKept = decision.state === 'waiting' && kernel.lastResorts.has(vip);
+        if (config.lastResort && (decision.state === 'announced' || isKept)) lastResorts.add(vip);
+      }
+      return decision;
+    });
+    this.#table.accept(listAnnouncedVips(stored.config));
+    this.#table.write(kernel, { leases, lastResorts });
+    return outcomes;
+  }
+
+  #listLeases(extraMs: number): Map<Address, number> {
+    const announced = this.#announcements.filter(({ status }) => status.state === 'announced');
+    return new Map(
+      announced.flatMap(({ config }) => config.vips.map((vip) => [vip, (config.leaseMs + extraMs) / 1000])),
+    );
+  }
+
+  #record(own: Announcement, { state, reason }: Outcome): void {
+    const { clock, journal } = this.#options;
+    const { config, status } = own;
+    if (state === status.state && reason === status.reason) return;
+    own.status = { state, reason, since: state === status.state ? status.since : clock.wall() };
+    const message = `announcement ${config.name}: ${state}${reason === null ? '' : `: ${reason}`}`;
+    journal.log(EVENTS[state].level, EVENTS[state].code, message);
+  }
+
+  #tryChange(change: () => void): void {
+    try {
+      change();
+    } catch (error) {
+      this.#options.journal.log('error', 'bgp.failed', (error as Error).message);
+    }
+  }
+}
+
+/** A director whose routes reach no router cannot take the traffic of a peer either. */
+function isDegraded(
+  { config, services }: Announcement,
+  { hasTableErrors, reachability }: Observation,
+  exported: ReadonlySet<string> | null,
+): boolean {
+  const isExported = exported === null || config.vips.every((vip) => exported.has(vip));
+  return hasTableErrors || !isExported || services.some((name) => reachability.get(name) !== 'well');
+}

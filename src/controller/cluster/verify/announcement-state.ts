@@ -1,0 +1,129 @@
+/** Verifies that the directors announce their VIPs to a router, and choose the same realservers. Does no I/O. */
+import { LEASE_INTERFACE } from '../../../model/config/bgp.ts';
+import type { AnnouncementConfig } from '../../../model/config/bgp-schema.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findAnnouncement, listExportedVips } from '../../../model/status/announcements.ts';
+import type { SessionState } from '../../../model/status/bgp-state.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { createStateFinding } from './state-finding.ts';
+
+const SESSION_HINT =
+  'check that the router has this director as a neighbour, with the same AS numbers and password, and that TCP port 179 is open';
+
+export function verifyAnnouncements({ bgp }: Config, views: readonly DirectorView[]): VerificationFinding[] {
+  if (bgp === undefined || views.length === 0) return [];
+  const isManaged = bgp.daemon === 'bird';
+  const external = `the routes were not verified, because lvsctl does not read an external routing daemon; it must export the addresses of ${LEASE_INTERFACE}`;
+  return [
+    ...bgp.announcements.flatMap((announcement) => {
+      const states = views.flatMap(({ director, state }) => (announcement.directors.includes(director) && state) || []);
+      return [
+        ...verifyDirectorCount(announcement, states, isManaged),
+        ...states.flatMap((state) => verifyDirector(announcement, state, isManaged)),
+        ...compareTables(announcement, states),
+      ];
+    }),
+    ...views.flatMap(
+      ({ director, state }) => state?.bgp?.sessions?.flatMap((one) => verifySession(director, one)) ?? [],
+    ),
+    ...(isManaged ? [] : [createStateFinding('state.routes_unknown', {}, external)]),
+  ];
+}
+
+/** Lists the VIPs of an announcement that no router learns from this director. */
+export function listUnannouncedVips(
+  { name, vips }: Pick<AnnouncementConfig, 'name' | 'vips'>,
+  state: AgentState,
+  isManaged: boolean,
+): string[] {
+  const own = findAnnouncement(state, name);
+  const leased = new Set(own?.state === 'announced' ? own.vips : []);
+  const exported = isManaged ? listExportedVips(state.bgp?.sessions) : leased;
+  return vips.filter((vip) => !leased.has(vip) || !exported.has(vip));
+}
+
+function verifyDirectorCount(
+  announcement: AnnouncementConfig,
+  states: readonly AgentState[],
+  isManaged: boolean,
+): VerificationFinding[] {
+  const { name, vips, directors, minDirectors } = announcement;
+  const missing = states.map((state) => new Set(listUnannouncedVips(announcement, state, isManaged)));
+  const lost = vips.find((vip) => missing.every((own) => own.has(vip)));
+  if (lost !== undefined && states.length < directors.length) {
+    const message = `no responding director announces ${lost} (announcement ${name}); if only its agent has stopped, a director can still have a last-resort route`;
+    return [createStateFinding('state.announcer_unknown', {}, message)];
+  }
+  if (lost !== undefined)
+    return [
+      createStateFinding('state.not_announced', {}, `no director announces ${lost} (announcement ${name}) to a router`),
+    ];
+  const count = missing.filter((own) => own.size === 0).length;
+  if (count >= minDirectors) return [];
+  const message = `announcement ${name} needs ${minDirectors} directors (min_directors), but has ${count}`;
+  return [createStateFinding('state.few_announcers', {}, message)];
+}
+
+function verifyDirector(
+  announcement: AnnouncementConfig,
+  state: AgentState,
+  isManaged: boolean,
+): VerificationFinding[] {
+  const [{ name }, { director, bgp }] = [announcement, state];
+  const own = findAnnouncement(state, name);
+  if (own === undefined || announcement.vips.some((vip) => !own.vips.includes(vip))) {
+    const message = `${director} does not have the VIPs of announcement ${name} yet`;
+    return [createStateFinding('state.not_applied', { director }, message, ['run lvsctl apply'])];
+  }
+  if (own.state === 'withdrawn')
+    return [createStateFinding('state.withdrawn', { director }, `${director} has withdrawn ${name}: ${own.reason}`)];
+  if (own.state !== 'announced') {
+    const code = own.state === 'waiting' ? 'state.announcement_pending' : 'state.route_not_exported';
+    return [createStateFinding(code, { director }, `${director} does not announce ${name}: ${own.reason}`)];
+  }
+  const [vip] = listUnannouncedVips(announcement, state, isManaged);
+  if (vip === undefined) return [];
+  const [cause, hint] = explainMissingRoute(vip, bgp);
+  const message = `${director} exports ${vip} to no router: ${cause}`;
+  return [createStateFinding('state.route_not_exported', { director }, message, [hint])];
+}
+
+function explainMissingRoute(vip: string, bgp: AgentState['bgp']): [cause: string, hint: string] {
+  const repair = 'run lvsctl apply; for details, run on the director: journalctl -u bird';
+  if (bgp?.sessions == null) return [`the agent cannot read BIRD (${bgp?.problem ?? 'no answer yet'})`, repair];
+  const sessions = bgp.sessions.filter(({ address }) => address.includes(':') === vip.includes(':'));
+  if (sessions.length === 0 || sessions.some(({ isEstablished }) => isEstablished))
+    return ['BIRD has no route for it on an established session', repair];
+  return [sessions.map(describeDownSession).join('; '), SESSION_HINT];
+}
+
+function describeDownSession({ peer, address, detail }: SessionState): string {
+  return `the BGP session with ${peer} (${address}) is down (${detail})`;
+}
+
+function verifySession(director: string, session: SessionState): VerificationFinding[] {
+  const { peer, address, isEstablished, bfd } = session;
+  if (!isEstablished)
+    return [
+      createStateFinding('state.session_down', { director }, `${director}: ${describeDownSession(session)}`, [
+        SESSION_HINT,
+      ]),
+    ];
+  if (bfd !== 'down') return [];
+  const message = `${director}: BFD with ${peer} (${address}) is down, so the router notices a crash only after the hold time`;
+  const hint = 'enable BFD on the router and allow UDP port 3784, or set `bfd: false` for this peer';
+  return [createStateFinding('state.bfd_down', { director }, message, [hint])];
+}
+
+/** Directors with different configurations have their own alarm. */
+function compareTables({ name }: AnnouncementConfig, states: readonly AgentState[]): VerificationFinding[] {
+  const having = states.filter((state) => findAnnouncement(state, name) !== undefined);
+  const byDigest = Map.groupBy(having, (state) => findAnnouncement(state, name)?.tableDigest);
+  if (byDigest.size < 2 || new Set(having.map(({ config }) => config.hash)).size > 1) return [];
+  const groups = [...byDigest].map(([digest, own]) => `${digest} on ${own.map(({ director }) => director).join(', ')}`);
+  const message = `the mh tables of announcement ${name} differ (${groups.join('; ')}), so a connection that moves before it is synced can be reset`;
+  const hint = 'compare the realservers in lvsctl status; a realserver that is being removed counts until it is gone';
+  return [createStateFinding('state.tables_differ', {}, message, [hint])];
+}

@@ -1,0 +1,62 @@
+/** Checks that a director can announce its VIPs. Each message gives the cause and the fix. */
+import { isInNetwork } from '../../../model/address.ts';
+import { BIRD_UNIT } from '../desired/bird-config.ts';
+import type { DesiredHost } from '../desired/desired-host.ts';
+import type { HostFacts } from '../facts/host-facts.ts';
+import type { RoutingDaemonFacts } from '../facts/routing-daemon.ts';
+import { formatBirdInstallation } from './install-commands.ts';
+
+export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): string[] {
+  const bird = facts.routingDaemon;
+  if (director?.bgp?.birdConfig === undefined || bird === undefined) return [];
+  const rival = findRival(bird, facts.units[BIRD_UNIT]?.active ?? false);
+  if (rival !== undefined)
+    return [
+      `${rival}, and a second routing configuration would reset its sessions. Set \`daemon: external\` under \`bgp\`, and make that daemon export the addresses of the interface ${director.bgp.leaseInterface} (see docs/scale-out.md).`,
+    ];
+  const routed = director.bgp.routers.filter((router) => facts.network.ways[router]?.via !== null);
+  return [
+    ...(bird.version === null || /^v?1\./.test(bird.version)
+      ? [`BIRD 2 is required to announce VIPs, but ${describeVersion(bird)}. ${formatBirdInstallation(facts.system)}`]
+      : []),
+    ...routed.map(
+      (router) =>
+        `the BGP peer ${router} is not in a network of this director. Correct its \`address\`, or limit the peer with \`directors\`. Multihop sessions need \`daemon: external\`.`,
+    ),
+  ];
+}
+
+function describeVersion({ version }: RoutingDaemonFacts): string {
+  return version === null ? 'it is not installed' : `this host has BIRD ${version}`;
+}
+
+function findRival(bird: RoutingDaemonFacts, isUnitActive: boolean): string | undefined {
+  const own = isUnitActive ? bird.running.indexOf('bird') : -1;
+  const other = bird.running.find((_, index) => index !== own);
+  if (other !== undefined)
+    return `the routing daemon ${other} already runs${other === 'bird' ? ` outside ${BIRD_UNIT}` : ''}`;
+  if (bird.file === 'foreign') return `${bird.path} already configures routing`;
+  if (bird.hasOwnArguments) return `${BIRD_UNIT} starts BIRD with arguments of its own`;
+  if (bird.startsFrrAtBoot) return 'FRR starts at boot with bgpd or bfdd';
+  const isOwnPort = isUnitActive && bird.file !== 'unused';
+  return bird.isBgpPortOpen && !isOwnPort ? 'another program listens on the BGP port 179' : undefined;
+}
+
+export function listBgpWarnings({ director }: DesiredHost, { routingDaemon, network }: HostFacts): string[] {
+  if (director?.bgp === undefined) return [];
+  const { vips, birdConfig } = director.bgp;
+  const own = network.addresses.filter(({ address }) => director.interfaces.some((dip) => dip.address === address));
+  const onLink = vips.filter((vip) => own.some(({ address, prefixLength }) => isInNetwork(vip, address, prefixLength)));
+  const hasDaemon = routingDaemon === undefined || routingDaemon.running.length > 0 || routingDaemon.isBgpPortOpen;
+  return [
+    ...onLink.map(
+      (vip) =>
+        `the announced VIP ${vip} is in a network of this director. Clients in that network do not use the router, and no director answers ARP or neighbour discovery for it. Choose a VIP outside that network.`,
+    ),
+    ...(birdConfig === undefined && !hasDaemon
+      ? [
+          `no BGP daemon runs, so no router may learn the VIPs. Start a routing daemon that exports the addresses of the interface ${director.bgp.leaseInterface}, or set \`daemon: bird\`.`,
+        ]
+      : []),
+  ];
+}

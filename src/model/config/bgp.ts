@@ -1,0 +1,65 @@
+/** Facts about announced VIPs and BGP sessions that the controller and the agent share. */
+import { type Address, getFamily } from '../address.ts';
+import type { AnnouncementConfig, BgpPeerConfig } from './bgp-schema.ts';
+import type { Config, DirectorConfig } from './config.ts';
+
+/** The dummy interface of the leases: addresses with a lifetime, which the routing daemon exports. */
+export const LEASE_INTERFACE = 'lvs0';
+/** The dummy interface of the permanent addresses, which BIRD exports with a worse MED. */
+export const LAST_RESORT_INTERFACE = 'lvs1';
+/** The alias by which the agent and `lvsctl destroy` know that the two interfaces are theirs. */
+export const INTERFACE_ALIAS = 'lvs-agent announcements';
+/** Marks the local routes that accept packets for announced VIPs. The routes of VRRP instances have the number 76. */
+export const ACCEPT_ROUTE_PROTOCOL = 77;
+/** The protocol of the managed BIRD that reads {@link LEASE_INTERFACE}. */
+export const BIRD_LEASE_PROTOCOL = 'lvs_lease';
+
+/** BIRD 2.0 has no escapes in a string, and TCP MD5 allows 80 bytes (RFC 2385). */
+export const BGP_PASSWORD = {
+  pattern: /^[ !#-[\]-~]{1,80}$/,
+  format: '1 to 80 printable ASCII characters, without double quotes and backslashes',
+} as const;
+
+export function toBirdProtocol(peer: string): string {
+  return `bgp_${peer}`;
+}
+
+export function listAnnouncedVips({ bgp }: Pick<Config, 'bgp'>): Address[] {
+  return bgp?.announcements.flatMap(({ vips }) => vips) ?? [];
+}
+
+export function listAnnouncementsOf({ bgp }: Pick<Config, 'bgp'>, director: string): AnnouncementConfig[] {
+  return bgp?.announcements.filter(({ directors }) => directors.includes(director)) ?? [];
+}
+
+export function findSessionSource(
+  { dips }: DirectorConfig,
+  peer: BgpPeerConfig,
+): DirectorConfig['dips'][number] | undefined {
+  return dips.find(
+    (dip) => getFamily(dip.address) === getFamily(peer.address) && (peer.interface ?? dip.interface) === dip.interface,
+  );
+}
+
+export interface BgpSession {
+  readonly peer: BgpPeerConfig;
+  readonly source: DirectorConfig['dips'][number];
+}
+
+/** A session carries only the VIPs of its own address family. */
+export function listBgpSessions({ bgp, directors }: Pick<Config, 'bgp' | 'directors'>, name: string): BgpSession[] {
+  const director = directors.find((candidate) => candidate.name === name);
+  return (bgp?.peers ?? []).flatMap((peer) => {
+    const source = director && peer.directors.includes(name) ? findSessionSource(director, peer) : undefined;
+    return source === undefined ? [] : [{ peer, source }];
+  });
+}
+
+/** Returns the names of the services that listen on the VIPs of each announcement. */
+export function mapAnnouncedServices({ bgp, services }: Pick<Config, 'bgp' | 'services'>): Map<string, Set<string>> {
+  const announcements = bgp?.announcements ?? [];
+  const byName = new Map(announcements.map(({ name }) => [name, new Set<string>()]));
+  const byVip = new Map(announcements.flatMap(({ name, vips }) => vips.map((vip) => [vip, byName.get(name)] as const)));
+  for (const { name, listen } of services) for (const { address } of listen) byVip.get(address)?.add(name);
+  return byName;
+}

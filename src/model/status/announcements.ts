@@ -1,0 +1,59 @@
+/** Reads from the agents' states which directors announce which VIPs. */
+import { memoize } from '../memoize.ts';
+import type { AgentState } from './agent-state.ts';
+import type { AnnouncementState, SessionState } from './bgp-state.ts';
+import type { DirectorView } from './status-tables.ts';
+
+const indexByName = memoize((all: readonly AnnouncementState[]) => new Map(all.map((own) => [own.name, own])));
+const collectExported = memoize((all: readonly SessionState[]) => new Set(all.flatMap(({ exported }) => exported)));
+
+export function findAnnouncement(state: AgentState | null, name: string): AnnouncementState | undefined {
+  return state?.bgp && indexByName(state.bgp.announcements).get(name);
+}
+
+/** Lists the VIPs for which the director renews a lease. */
+export function listLeasedVips({ bgp }: AgentState): string[] {
+  return bgp?.announcements.flatMap(({ state, vips }) => (state === 'announced' ? vips : [])) ?? [];
+}
+
+export function listExportedVips(sessions: readonly SessionState[] | null | undefined): ReadonlySet<string> {
+  return sessions ? collectExported(sessions) : new Set();
+}
+
+/** Builds the table of announcements for `lvsctl status`, starting with the header row. */
+export function buildAnnouncementRows(views: readonly DirectorView[]): string[][] {
+  const names = new Set(views.flatMap(({ state }) => state?.bgp?.announcements.map(({ name }) => name) ?? []));
+  const rows = [...names].flatMap((name) =>
+    views.flatMap(({ director, state }) => {
+      const own = findAnnouncement(state, name);
+      if (own === undefined) return state === null ? [[name, director, 'unknown', '', '', '']] : [];
+      const exported = listExportedVips(state?.bgp?.sessions);
+      const count = state?.bgp?.sessions
+        ? `${own.vips.filter((vip) => exported.has(vip)).length}/${own.vips.length}`
+        : 'unknown';
+      return [[name, director, own.state, count, own.tableDigest, formatVips(own.vips)]];
+    }),
+  );
+  return [['Announcement', 'Director', 'State', 'Exported', 'Table', 'VIPs'], ...rows];
+}
+
+const MAX_SHOWN_VIPS = 3;
+
+function formatVips(vips: readonly string[]): string {
+  const more = vips.length - MAX_SHOWN_VIPS;
+  return `${vips.slice(0, MAX_SHOWN_VIPS).join(' ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+/** Builds the table of BGP sessions for `lvsctl status`, starting with the header row. */
+export function buildSessionRows(views: readonly DirectorView[]): string[][] {
+  const rows = views.flatMap(({ director, state }) =>
+    (state?.bgp?.sessions ?? []).map(({ peer, address, isEstablished, bfd }) => [
+      peer,
+      director,
+      address,
+      isEstablished ? 'established' : 'down',
+      bfd,
+    ]),
+  );
+  return [['BGP peer', 'Director', 'Address', 'Session', 'BFD'], ...rows];
+}
