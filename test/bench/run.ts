@@ -12,6 +12,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   vrrp: async (args) => (await import('./vrrp/vrrp.ts')).benchVrrp(args),
   size: async (args) => (await import('./size/size.ts')).benchSize(args),
   resync: async (args) => (await import('./resync/resync.ts')).benchResync(args),
+  'scale-out': async () => (await import('./scale-out/scale-out.ts')).benchScaleOut(),
   top: async (args) => (await import('./top/top.ts')).benchTop(args),
   memory: async (args) => (await import('./memory/memory.ts')).benchMemory(args),
   checks: async (args) => (await import('./checks/checks.ts')).benchChecks(args),

@@ -54,7 +54,7 @@ async function checkCtl(args: readonly string[], isComplete: boolean) {
 function checkNpmScript([script = '', , first]: readonly string[]) {
   if (!Object.hasOwn(JSON.parse(read('package.json')).scripts, script)) return `unknown script ${script}`;
   if (script !== 'bench' || first === undefined || PLACEHOLDER.test(first)) return null;
-  return read('test/bench/run.ts').includes(`\n  ${first}: `) ? null : `unknown benchmark ${first}`;
+  return read('test/bench/run.ts').replaceAll("'", '').includes(`\n  ${first}: `) ? null : `unknown benchmark ${first}`;
 }
 
 async function findErrors(text: string, isComplete: boolean): Promise<string[]> {

@@ -14,6 +14,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['many-connections'],
   ['resync'],
   ['resync-layouts'],
+  ['scale-out'],
+  ['scale-out-hosts'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],
