@@ -178,6 +178,16 @@ it('withdraws a director whose checks fail while those of its peers pass, but no
   await eventually(readStatus, ({ alarms }) => alarms.length === 0, 90_000);
 }, 400_000);
 
+it('announces 1,000 VIPs, and withdraws them all when the agent stops', async () => {
+  const vips = Array.from({ length: 1_000 }, (_, index) => `10.78.${index >> 7}.${(index % 128) + 1}`);
+  await applyEdited(lab(), 'bgp', (text) => text.replace(`[${VIP}]`, `[${VIP}, ${vips}], last_resort: false`));
+  const countRoutes = () => sh(lab(), 'client', 'ip route | grep -c "via 10.77.1.11 " || :');
+  await eventually(countRoutes, (count) => count === '1001');
+  await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
+  await eventually(countRoutes, (count) => count === '0', 20_000);
+  await apply(lab(), 'bgp');
+}, 600_000);
+
 it('serves IPv6, TUN and a VRRP instance in one topology', async () => {
   const edit = (text) => `${text
     .replaceAll(/eth1: (10.77.1.(\d+))/g, 'eth1: [$1, "fd77:1::$2"]')

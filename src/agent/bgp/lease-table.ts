@@ -23,7 +23,7 @@ export interface WantedAddresses {
 }
 
 /** A lease is renewed when this share of it is left, so that it outlives the agent by nearly its whole lifetime. */
-const RENEWAL_SHARE = 0.9;
+const RENEWAL_SHARE = 0.8;
 
 /** Every method throws if the kernel refuses a change. */
 export class LeaseTable {

@@ -17,6 +17,8 @@ export const BIRD_UNIT = 'bird.service';
 export const BIRD_SUFFIXES = { original: '.before-lvsctl', unit: '.unit-before-lvsctl', reload: '.reload' } as const;
 
 const LAST_RESORT_PROTOCOL = 'lvs_last_resort';
+/** BIRD misses address changes if hundreds come at once. It then finds them at its next scan, by default after 60 s. */
+const SCAN_SECONDS = 2;
 /** A router prefers the lowest MED. */
 const MED = { active: 100, standby: 200, addedForLastResort: 200 } as const;
 
@@ -27,7 +29,7 @@ export function renderBirdConfig(config: Config, director: DirectorConfig): stri
   const families = [...new Set(sessions.map(({ peer }) => getFamily(peer.address)))];
   return [
     `router id ${chooseRouterId(director)};\nlog syslog { info, remote, warning, error, auth, fatal, bug };\n`,
-    'protocol device {}\n',
+    `protocol device { scan time ${SCAN_SECONDS}; }\n`,
     renderDirectProtocol(BIRD_LEASE_PROTOCOL, LEASE_INTERFACE, 240),
     renderDirectProtocol(LAST_RESORT_PROTOCOL, LAST_RESORT_INTERFACE, 230),
     ...(sessions.some(({ peer }) => peer.bfd !== null) ? ['protocol bfd lvs_bfd {}\n'] : []),

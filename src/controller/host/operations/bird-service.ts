@@ -36,6 +36,7 @@ rm -f "$1${reload}"`;
 
 /** The record of the unit goes last, so that an interrupted run is repeated. */
 const RESTORE_SCRIPT = `systemctl stop ${BIRD_UNIT} 2>/dev/null || ! systemctl is-active --quiet ${BIRD_UNIT}
+systemctl reset-failed ${BIRD_UNIT} 2>/dev/null || :
 grep -qsx enabled "$1${unit}" || systemctl disable --quiet ${BIRD_UNIT} 2>/dev/null || :
 if [ -e "$1${original}" ]; then mv "$1${original}" "$1"; elif [ "$2" = managed ]; then rm -f "$1"; fi
 ! grep -qsx active "$1${unit}" || systemctl start ${BIRD_UNIT}

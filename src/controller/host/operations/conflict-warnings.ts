@@ -26,12 +26,14 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
     ? listForeignServices(agent.state)
     : rivals.services.filter((service) => !isManagedService(service, director));
   const isRunning = (unit: string): boolean => units[`${unit}.service`]?.active ?? false;
+  // Announced VIPs are on interfaces that no network manager configures.
+  const endangersVips = (unit: string): boolean => isRunning(unit) && (!director.bgp || director.vips.length > 0);
   return [
-    ...Object.entries(isRunning('systemd-networkd') ? rivals.networkd : {}).map(
+    ...Object.entries(endangersVips('systemd-networkd') ? rivals.networkd : {}).map(
       ([name, file]) =>
         `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in the [Network] section of ${toDropInPath(file)}.`,
     ),
-    ...(isRunning('NetworkManager') ? rivals.networkManager : []).map(
+    ...(endangersVips('NetworkManager') ? [...new Set(rivals.networkManager)] : []).map(
       (name) =>
         `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection. The agent restores them within 100 ms. Make another director MASTER (lvsctl failover) before you reactivate it.`,
     ),
