@@ -142,6 +142,9 @@ it('keeps every connection when a realserver is added in front of the others dur
 }, 600_000);
 
 it('gives a flow the same realserver on a director that has booted during the drain', async () => {
+  // lb1 then has web3 from a plain change of its weight, and lb3 must add it while it is drained.
+  for (const command of ['undrain', 'drain'])
+    requireSuccess(await lvsctl(lab(), [command, 'web3', '-t', topologyPath('bgp')]));
   await reboot(lab(), 'lb3');
   await waitForNextHops(lab(), DIRECTORS);
   const { alarms, digests } = await readStatus();
@@ -159,6 +162,10 @@ it('lets a director that was cut off learn the drain and the connections before 
   const countLost = await openConnections(lab(), 100, 3);
   await waitForSync(lab(), ['lb1', 'lb2']);
   requireSuccess(await lvsctl(lab(), ['drain', 'web2', '-t', topologyPath('bgp')]));
+  await eventually(
+    () => sh(lab(), 'lb3', 'ip -4 address show dev lvs0'),
+    (leases) => leases === '',
+  );
   await heal(lab(), 'lb3');
   await waitForNextHops(lab(), DIRECTORS);
   expect(await countLost()).toBe(0);
