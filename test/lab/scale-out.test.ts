@@ -147,8 +147,8 @@ it('gives a flow the same realserver on a director that has booted during the dr
     requireSuccess(await lvsctl(lab(), [command, 'web3', '-t', topologyPath('bgp')]));
   await reboot(lab(), 'lb3');
   await waitForNextHops(lab(), DIRECTORS);
-  const { alarms, digests } = await readStatus();
-  expect([alarms, new Set(digests).size]).toEqual([[], 1]);
+  const { digests } = await eventually(readStatus, ({ alarms }) => alarms.length === 0);
+  expect(new Set(digests).size).toBe(1);
   const choices = await readChoices('lb1');
   expect(new Set(choices.split('\n'))).toEqual(new Set(['web1', 'web2']));
   expect(await readChoices('lb3')).toBe(choices);

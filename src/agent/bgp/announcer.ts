@@ -25,6 +25,8 @@ import { SessionMonitor } from './session-monitor.ts';
 import { type AgentObservation, type Observation, SituationReader } from './situation-reader.ts';
 
 const TICK_MS = 1_000;
+/** BIRD is asked again this soon after a change, so that `status` does not report a new route as missing. */
+const EXPORT_DELAY_MS = 100;
 /** The time for the routers to move the flows, and for the kernel to send its last connection sync message. */
 const LEAVE_MS = 3_000;
 /** Added to the leases at a restart, because a busy director can need longer than a lease to load the agent. */
@@ -176,7 +178,10 @@ export class Announcer {
       outcomes = this.#announcements.map(() => ({ state: 'failed', reason: (error as Error).message }));
     }
     for (const [index, own] of this.#announcements.entries()) this.#record(own, outcomes[index] ?? own.status);
-    if (before !== [this.announcedVips, this.degradedVips].join(' ')) this.#options.onChange();
+    if (before === [this.announcedVips, this.degradedVips].join(' ')) return;
+    const { clock, onChange } = this.#options;
+    clock.setTimer(clock.now() + EXPORT_DELAY_MS, () => void this.#monitor.poll());
+    onChange();
   }
 
   #converge(stored: StoredConfig): Outcome[] {
