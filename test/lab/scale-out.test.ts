@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { askRouter } from '../../vm-lab/bgp-router.ts';
-import { cutLink, heal, reboot } from '../../vm-lab/faults.ts';
+import { cutLink, heal, powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { apply, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
-import { applyEdited, requireSuccess, runCommand, runOnAll } from './layout-commands.ts';
+import { applyEdited, requireSuccess, runCommand, runOnAll, withEdited } from './layout-commands.ts';
 import { DOWNLOAD_BYTES, downloadOverNarrowPath } from './narrow-path.ts';
 import { buildNextVersion } from './next-version.ts';
 import {
@@ -80,7 +80,7 @@ it('carries traffic on all three directors, exports only the VIP and imports not
   expect(await readNextHops(lab())).toEqual(DIRECTORS);
   await expectSpread(URL);
   expect(await readStatus()).toEqual({ alarms: [], digests: Array(3).fill(expect.stringMatching(/^\w{8}$/)) });
-  await sh(lab(), 'lb1', 'ip address add 10.77.9.7/32 dev lvs0; birdc show route');
+  await sh(lab(), 'lb1', 'ip address add 10.77.9.7/32 dev lvs0');
   expect((await askRouter(lab(), 'show route')).match(/^\S+\/\d+/gm)).toEqual([`${VIP}/32`]);
   expect(await sh(lab(), 'lb1', 'birdc show protocols all bgp_router')).toMatch(/Input filter: +REJECT/);
   expect(await runCommand(lab(), 'plan', 'bgp')).toContain('Nothing to change');
@@ -183,6 +183,25 @@ it('withdraws a director whose checks fail while those of its peers pass, but no
   await waitForNextHops(lab(), DIRECTORS);
   await runOnAll(lab(), DIRECTORS, blind('-D'));
   await eventually(readStatus, ({ alarms }) => alarms.length === 0, 90_000);
+}, 400_000);
+
+it('adds an announcement that only the last director has', async () => {
+  const rack = '    rack: { vips: [10.77.9.102], directors: [lb3] }\n';
+  await applyEdited(lab(), 'bgp', (text) => text.replace('  announce:\n', `$&${rack}`));
+  expect(await readNextHops(lab(), '10.77.9.102')).toEqual(['lb3']);
+}, 300_000);
+
+it('withdraws the other directors only if the remaining one works', async () => {
+  const edit = (text) => text.replace(`[${VIP}]`, '$&, directors: [lb3]');
+  await apply(lab(), 'bgp');
+  await powerOff(lab(), 'lb3');
+  const refused = await withEdited('bgp', edit, (path) => lvsctl(lab(), ['apply', path, '--yes', '--partial']));
+  expect([refused.exitCode, refused.stderr]).toEqual([3, expect.stringContaining('cannot withdraw this director')]);
+  await waitForNextHops(lab(), ['lb1', 'lb2']);
+  await powerOn(lab(), 'lb3');
+  await waitForNextHops(lab(), DIRECTORS);
+  await withoutFailedRequests(lab(), [URL], () => applyEdited(lab(), 'bgp', edit));
+  expect(await readNextHops(lab())).toEqual(['lb3']);
 }, 400_000);
 
 it('announces 1,000 VIPs, and withdraws them all when the agent stops', async () => {

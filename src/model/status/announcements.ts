@@ -20,6 +20,16 @@ export function listExportedVips(sessions: readonly SessionState[] | null | unde
   return sessions ? collectExported(sessions) : new Set();
 }
 
+const collectLeased = memoize((state: AgentState) => new Set(listLeasedVips(state)));
+const collectLeasedAndExported = memoize(
+  (state: AgentState) => new Set(listLeasedVips(state).filter((vip) => listExportedVips(state.bgp?.sessions).has(vip))),
+);
+
+/** Returns the VIPs that a router learns from the director. Of an external daemon, only the leases are known. */
+export function collectAnnouncedVips(state: AgentState, isManaged: boolean): ReadonlySet<string> {
+  return isManaged ? collectLeasedAndExported(state) : collectLeased(state);
+}
+
 /** Builds the table of announcements for `lvsctl status`, starting with the header row. */
 export function buildAnnouncementRows(views: readonly DirectorView[]): string[][] {
   const names = new Set(views.flatMap(({ state }) => state?.bgp?.announcements.map(({ name }) => name) ?? []));

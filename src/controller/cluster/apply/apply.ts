@@ -25,6 +25,7 @@ import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
 import { convergeHost, failHost, type HostRun, type Run } from './execute-host-commands.ts';
 import { pinBackups, unpinBackups } from './force-backup-state.ts';
+import { guardAnnouncements } from './guard-announcements.ts';
 import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { prepareRealserver } from './prepare-realservers.ts';
@@ -122,6 +123,7 @@ function hasPendingChanges({ shared }: Run, { target, facts }: HostRun): boolean
 }
 
 async function updateDirector(run: Run, host: HostRun, verifier: ApplyVerifier): Promise<boolean> {
+  if (!(await guardAnnouncements(run, host, verifier.access))) return false;
   if (!(await prepareJoins(run, host, verifier.access))) return false;
   const isReady = await applyDirector(run, host);
   // The new configuration may be the reason why the director is not ready. It must then be undone.

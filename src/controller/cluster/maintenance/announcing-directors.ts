@@ -2,8 +2,8 @@
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { listLeasedVips } from '../../../model/status/announcements.ts';
-import { listUnannouncedVips } from '../verify/announcement-state.ts';
+import { collectAnnouncedVips, listLeasedVips } from '../../../model/status/announcements.ts';
+import type { DirectorView } from '../../../model/status/status-tables.ts';
 
 /** lvsctl cannot withdraw a director for a maintenance, so the topology must have taken it out. */
 export function findAnnouncementObjections(config: Config, director: string): string[] {
@@ -13,17 +13,27 @@ export function findAnnouncementObjections(config: Config, director: string): st
   );
 }
 
-/** Lists the announcements that would have too few directors without the one that leaves the topology. */
-export function findRemovalObjections({ bgp }: Config, leaving: AgentState, staying: readonly AgentState[]): string[] {
+/**
+ * Lists the announcements that would have too few directors if one stopped announcing them.
+ * @param config - the new configuration
+ * @param leaving - the state of the director, under its name in the new configuration
+ * @param views - the directors of the new configuration
+ */
+export function findWithdrawalObjections(
+  { bgp }: Config,
+  leaving: AgentState,
+  views: readonly DirectorView[],
+): string[] {
   const leased = new Set(listLeasedVips(leaving));
-  return (bgp?.announcements ?? []).flatMap(({ name, vips: all, minDirectors }) => {
-    const vips = all.filter((vip) => leased.has(vip));
-    const isAnnouncing = (state: AgentState): boolean =>
-      (state.bgp?.announcements ?? []).some(
-        (own) => listUnannouncedVips({ name: own.name, vips }, state, bgp?.daemon === 'bird').length === 0,
-      );
-    const count = staying.filter(isAnnouncing).length;
-    if (vips.length === 0 || count >= minDirectors) return [];
-    return `announcement ${name} needs ${minDirectors} other ${minDirectors === 1 ? 'director' : 'directors'} (min_directors), but has ${count}; add or repair directors in an earlier apply`;
+  return (bgp?.announcements ?? []).flatMap(({ name, vips, directors, minDirectors }) => {
+    const lost = directors.includes(leaving.director) ? [] : vips.filter((vip) => leased.has(vip));
+    if (lost.length === 0) return [];
+    const announcers = views.filter(({ director, state }) => {
+      const announced =
+        state && directors.includes(director) ? collectAnnouncedVips(state, bgp?.daemon === 'bird') : null;
+      return lost.every((vip) => announced?.has(vip));
+    });
+    if (announcers.length >= minDirectors) return [];
+    return `announcement ${name} would be left with ${announcers.length} working directors, but needs ${minDirectors} (min_directors); add or repair the others first`;
   });
 }

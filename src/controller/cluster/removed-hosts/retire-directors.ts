@@ -11,7 +11,7 @@ import { failHost, type HostRun, type Run } from '../apply/execute-host-commands
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
 import { createHostFailure, type HostFailure } from '../host-failure.ts';
-import { findRemovalObjections } from '../maintenance/announcing-directors.ts';
+import { findWithdrawalObjections } from '../maintenance/announcing-directors.ts';
 import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
 import { handOverRoles, listMasterInstances } from './hand-over-roles.ts';
 import { type ClusterMember, findSameMachine, isStillMember } from './removed-host-records.ts';
@@ -85,10 +85,15 @@ function findObjections(config: Config, directors: readonly HostRun[], { facts }
   const endpoints = directors.flatMap(({ target }) => target.wanted.director?.endpoints ?? []);
   const used = new Set(endpoints.map(({ address }) => address));
   const externalVips = [...used].filter((address) => listHeldExternalVips(own).includes(address));
-  const others = directors.flatMap((director) => director.facts.agent?.state ?? []);
+  const views = directors.map((one) => ({
+    director: one.target.wanted.host,
+    state: one.facts.agent?.state ?? null,
+    silence: null,
+  }));
+  const others = views.flatMap(({ state }) => state ?? []);
   return [
     ...findExternalVipRisks({ externalVips }, [own, ...others], own.director).objections,
-    ...findRemovalObjections(config, own, others),
+    ...findWithdrawalObjections(config, own, views),
   ];
 }
 

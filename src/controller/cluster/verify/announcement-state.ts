@@ -3,7 +3,7 @@ import { LEASE_INTERFACE } from '../../../model/config/bgp.ts';
 import type { AnnouncementConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { findAnnouncement, listExportedVips } from '../../../model/status/announcements.ts';
+import { collectAnnouncedVips, findAnnouncement } from '../../../model/status/announcements.ts';
 import type { SessionState } from '../../../model/status/bgp-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -32,16 +32,8 @@ export function verifyAnnouncements({ bgp }: Config, views: readonly DirectorVie
   ];
 }
 
-/** Lists the VIPs of an announcement that no router learns from this director. */
-export function listUnannouncedVips(
-  { name, vips }: Pick<AnnouncementConfig, 'name' | 'vips'>,
-  state: AgentState,
-  isManaged: boolean,
-): string[] {
-  const own = findAnnouncement(state, name);
-  const leased = new Set(own?.state === 'announced' ? own.vips : []);
-  const exported = isManaged ? listExportedVips(state.bgp?.sessions) : leased;
-  return vips.filter((vip) => !leased.has(vip) || !exported.has(vip));
+function listUnannouncedVips({ vips }: AnnouncementConfig, state: AgentState, isManaged: boolean): string[] {
+  return vips.filter((vip) => !collectAnnouncedVips(state, isManaged).has(vip));
 }
 
 function verifyDirectorCount(
@@ -52,14 +44,16 @@ function verifyDirectorCount(
   const { name, vips, directors, minDirectors } = announcement;
   const missing = states.map((state) => new Set(listUnannouncedVips(announcement, state, isManaged)));
   const lost = vips.find((vip) => missing.every((own) => own.has(vip)));
-  if (lost !== undefined && states.length < directors.length) {
-    const message = `no responding director announces ${lost} (announcement ${name}); if only its agent has stopped, a director can still have a last-resort route`;
+  if (states.length === 0) {
+    const message = `no director of announcement ${name} responds; one whose agent has stopped can still have a last-resort route`;
     return [createStateFinding('state.announcer_unknown', {}, message)];
   }
-  if (lost !== undefined)
+  if (lost !== undefined) {
+    const subject = states.length < directors.length ? 'no responding director' : 'no director';
     return [
-      createStateFinding('state.not_announced', {}, `no director announces ${lost} (announcement ${name}) to a router`),
+      createStateFinding('state.not_announced', {}, `${subject} announces ${lost} (announcement ${name}) to a router`),
     ];
+  }
   const count = missing.filter((own) => own.size === 0).length;
   if (count >= minDirectors) return [];
   const message = `announcement ${name} needs ${minDirectors} directors (min_directors), but has ${count}`;

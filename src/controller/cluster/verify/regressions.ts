@@ -49,6 +49,8 @@ export function findRegressions(
   return findings.filter((finding) => {
     if (finding.director !== null && finding.director !== update.director) return false;
     if (finding.severity !== 'failure' && !hasCode(finding, 'state.realserver_down')) return false;
+    // A new announcement may belong to directors that have not been updated yet.
+    if (hasCode(finding, 'state.not_announced') && update.unchanged.length > 0) return false;
     // Peer sync may need both directors to be updated, for example for a new address.
     if (hasCode(finding, 'state.peer_not_heard') || unrelatedFaults.has(toSubjectKey(finding))) return false;
     return finding.service === null

@@ -105,14 +105,14 @@ const announcement = record('an announcement', {
   standby: defaulted(
     list(name),
     '[]',
-    'The directors that announce with a worse MED. They get traffic only when no other director announces.',
+    'The directors that announce with a worse MED. They get traffic only when no other director announces, and need not be in `directors`.',
     'By default all directors share the traffic.',
     '[lb2]',
   ),
   min_directors: defaulted(
     integer(1, 1_000),
     '1',
-    'The number of directors that the traffic needs. With fewer, `status` warns and `apply` removes no director.',
+    'The number of directors that the traffic needs. With fewer, `status` warns. `apply` withdraws or removes no director if fewer would remain.',
     'One director is enough to keep the VIPs reachable.',
     '2',
   ),

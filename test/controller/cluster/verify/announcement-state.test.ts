@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findRemovalObjections } from '../../../../src/controller/cluster/maintenance/announcing-directors.ts';
+import { findWithdrawalObjections } from '../../../../src/controller/cluster/maintenance/announcing-directors.ts';
 import { verifyAnnouncements } from '../../../../src/controller/cluster/verify/announcement-state.ts';
 import { judgeVerification } from '../../../../src/controller/cluster/verify/verdict.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
@@ -51,7 +51,8 @@ it.each([
   ['BFD is down', { session: { bfd: 'down' } }, {}, [true, 'bfd_down']],
   ['one director has withdrawn', WITHDRAWN, {}, [true, 'withdrawn']],
   ['both have withdrawn', WITHDRAWN, WITHDRAWN, [false, 'not_announced', 'withdrawn', 'withdrawn']],
-  ['one has withdrawn and one is silent', WITHDRAWN, null, [true, 'announcer_unknown', 'withdrawn']],
+  ['one has withdrawn and one is silent', WITHDRAWN, null, [false, 'not_announced', 'withdrawn']],
+  ['both are silent', null, null, [true, 'announcer_unknown']],
   ['the tables differ', { own: { tableDigest: 'b' } }, {}, [true, 'tables_differ']],
   ['one is not updated', { announcements: [] }, {}, [true, 'not_applied']],
 ])('judges the announcement if %s', (_name, first, second, expected) => {
@@ -62,8 +63,15 @@ it('warns below min_directors, and then lets no director leave', () => {
   const config = buildConfig(BIRD, ', min_directors: 2');
   expect(judge(WITHDRAWN, {}, config)).toEqual([true, 'few_announcers', 'withdrawn']);
   const object = (first) =>
-    findRemovalObjections(config, buildState('lb3'), [buildState('lb1', first), buildState('lb2')]);
-  expect([object({}), object(DOWN)]).toEqual([[], [expect.stringContaining('needs 2 other directors')]]);
+    findWithdrawalObjections(
+      config,
+      buildState('lb3'),
+      Object.entries({ lb1: first, lb2: {} }).map(([director, own]) => ({
+        director,
+        state: buildState(director, own),
+      })),
+    );
+  expect([object({}), object(DOWN)]).toEqual([[], [expect.stringContaining('but needs 2')]]);
 });
 
 it('does not claim to know the routes of an external daemon', () => {
