@@ -23,7 +23,12 @@ export async function startRouter(lab: Lab): Promise<void> {
 
 /** @param sessionOptions - BIRD statements to add to every session, such as a password */
 export async function reconfigureRouter(lab: Lab, sessionOptions: string): Promise<void> {
-  await writeFile(getConfigPath(lab), renderRouterConfig(sessionOptions));
+  await loadRouterConfig(lab, renderRouterConfig(sessionOptions));
+}
+
+/** Replaces the router's whole configuration. */
+export async function loadRouterConfig(lab: Lab, text: string): Promise<void> {
+  await writeFile(getConfigPath(lab), text);
   await askRouter(lab, 'configure');
 }
 

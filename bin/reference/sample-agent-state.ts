@@ -94,5 +94,10 @@ export const SAMPLE_STATE: AgentState = {
   ],
   overrides: [{ realserver: 'web1', service: null, weight: 1, owner: 'ops', reason: null, since: 0, until: null }],
   exchange: { key: null, peers: [{ director: 'lb2', address: '192.0.2.12', heardAt: 0, generation: 1, agrees: true }] },
+  bgp: {
+    announcements: [{ name: 'wide', vips: [], state: 'announced', reason: null, since: 0, tableDigest: '' }],
+    sessions: [{ peer: 'router', address: '192.0.2.1', isEstablished: true, detail: '', bfd: 'up', exported: [] }],
+    problem: null,
+  },
   alarms: [],
 };

@@ -11,6 +11,7 @@ import type { AlertTestReport } from '../model/status/alert-test.ts';
 import { StateCollector } from './api/state-collector.ts';
 import { type StateStreamOptions, streamState } from './api/state-stream.ts';
 import type { VrrpRequests } from './api/vrrp-requests.ts';
+import type { Announcer } from './bgp/announcer.ts';
 import type { BlockManager } from './blocks/block-manager.ts';
 import type { PathProber } from './checks/path-prober.ts';
 import type { StoredConfig } from './config/config-schema.ts';
@@ -66,7 +67,7 @@ export class Supervisor {
     void this.blocks.configure(stored);
     holdManager.configure(stored);
     // Without a readable configuration, the routes stay as they are, like the IPVS table.
-    if (stored !== null) this.#components.announcer.configure(stored);
+    if (stored !== null) this.announcer.configure(stored);
     holdManager.peerSync.start();
     await ipvsController.start(stored);
     this.#configureResync(stored);
@@ -77,7 +78,7 @@ export class Supervisor {
   async stop(): Promise<void> {
     const { holdManager, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.#components;
     const isPermanent = existsSync(this.#options.handoverMark);
-    await Promise.all([this.#components.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
+    await Promise.all([this.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
     holdManager.peerSync.stop();
     this.#configureResync(null);
     vrrpClient.stop();
@@ -137,12 +138,12 @@ export class Supervisor {
 
   async #apply(next: StoredConfig | null): Promise<readonly string[]> {
     const { holdManager, ipvsController, notifications, trackers, vrrpClient } = this.#components;
-    await this.#components.announcer.leave(next);
+    await this.announcer.leave(next);
     this.#configureComponents(next);
     holdManager.prepareJoins(next);
     const [errors] = await Promise.all([ipvsController.configure(next), this.blocks.configure(next)]);
     this.#configureResync(next);
-    if (errors.length === 0) this.#components.announcer.configure(next);
+    if (errors.length === 0) this.announcer.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
     const rejection = await vrrpClient.configure();
@@ -176,6 +177,10 @@ export class Supervisor {
 
   get overrides(): OverrideManager {
     return this.#components.overrides;
+  }
+
+  get announcer(): Announcer {
+    return this.#components.announcer;
   }
 
   get blocks(): BlockManager {

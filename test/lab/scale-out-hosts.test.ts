@@ -119,15 +119,9 @@ it('withdraws the site with on_quorum_loss: withdraw when all realservers stop',
   requireSuccess(await run(['apply', '--yes']));
 }, 400_000);
 
-it('refuses to take an announcing director out of service, but maintains a realserver', async () => {
-  for (const args of [
-    ['maintain', 'lb1', '--run', 'touch /root/worked', '--yes'],
-    ['destroy', '--limit', 'lb1', '--yes'],
-  ]) {
-    const { exitCode, stderr } = await run(args);
-    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('lb1 announces public by BGP')]);
-  }
-  expect(await sh(lab(), 'lb1', 'ls /root')).not.toContain('worked');
+it('refuses to destroy an announcing director, and maintains a realserver', async () => {
+  const { exitCode, stderr } = await run(['destroy', '--limit', 'lb1', '--yes']);
+  expect([exitCode, stderr]).toEqual([3, expect.stringMatching(/lb1 announces public by BGP.*lvsctl withdraw lb1/s)]);
   const args = ['maintain', 'web2', '--run', 'systemctl restart nginx', '--yes'];
   requireSuccess(await withoutFailedRequests(lab(), [URL], () => run(args)));
 }, 400_000);

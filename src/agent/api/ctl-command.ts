@@ -21,6 +21,8 @@ const USAGE = `usage: lvs-agent ctl status
        lvs-agent ctl block ADDRESS[/PREFIX]… [--reason TEXT] [--for 1h] [--force]
        lvs-agent ctl unblock ADDRESS[/PREFIX]…
        lvs-agent ctl failover INSTANCE
+       lvs-agent ctl withdraw [--reason TEXT] [--force]
+       lvs-agent ctl announce
        lvs-agent ctl hold [INSTANCE] [--reason TEXT] [--minutes N]
        lvs-agent ctl release [INSTANCE]
        lvs-agent ctl alert test
@@ -181,11 +183,20 @@ function buildBody(verb: string, names: readonly string[], options: Options): ob
     undrain: firstName === null ? undefined : { realservers: names, services },
     block: firstName === null ? undefined : buildBlockBody(names, options),
     unblock: firstName === null || services !== null ? undefined : { networks: names, owner: getOwner() },
+    withdraw: takesOnly(names, options, 'reason', 'force')
+      ? { owner: getOwner(), reason, force: options.force }
+      : undefined,
+    announce: takesOnly(names, options) ? {} : undefined,
     hold: otherNames.length > 0 ? undefined : { instance: firstName, owner: getOwner(), reason, forMs },
     release: otherNames.length > 0 ? undefined : { instance: firstName },
     record: names.join() === 'start' || names.join() === 'stop' ? { on: firstName === 'start' } : undefined,
   };
   return Object.hasOwn(bodies, verb) ? bodies[verb] : undefined;
+}
+
+/** Whether the command line has no names, and no other options than these. */
+function takesOnly(names: readonly string[], options: Options, ...allowed: readonly string[]): boolean {
+  return names.length === 0 && Object.keys(options).every((option) => allowed.includes(option));
 }
 
 /** A block applies to all services and has no `--minutes`, so these options are errors and are not ignored. */

@@ -18,6 +18,7 @@ import { addBlocks, removeBlocks } from './block-routes.ts';
 import { reportConnections } from './connection-report.ts';
 import { readProcessUsage } from './cpu-and-memory-usage.ts';
 import { STREAM_INTERVAL_MS } from './state-stream.ts';
+import { announce, withdraw } from './withdrawal-routes.ts';
 
 /** Size limits for request bodies. A PUT has a configuration and a few more fields. */
 export const MAX_BODY_BYTES = { put: INPUT_LIMITS.agentConfigBytes, post: 262_144 } as const;
@@ -66,6 +67,8 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/blocks': { GET: ({ supervisor }) => ({ json: { blocks: supervisor.blocks.state } }) },
   '/v1/block': { POST: ({ supervisor }, { body }) => addBlocks(supervisor.blocks, body) },
   '/v1/unblock': { POST: ({ supervisor }, { body }) => removeBlocks(supervisor.blocks, body) },
+  '/v1/withdraw': { POST: ({ supervisor, wall }, { body }) => withdraw(supervisor.announcer, body, wall()) },
+  '/v1/announce': { POST: ({ supervisor }) => announce(supervisor.announcer) },
   '/v1/yield': { POST: stepDown },
   '/v1/hold': { POST: hold },
   '/v1/release': { POST: release },

@@ -11,7 +11,7 @@ import {
   mapAnnouncedServices,
 } from '../../model/config/bgp.ts';
 import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
-import { listExportedVips } from '../../model/status/announcements.ts';
+import { formatTooFewDirectors, listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { TrackedFiles } from '../failover/tracked-files.ts';
@@ -22,7 +22,8 @@ import { BIRD_SOCKET, BirdClient } from './bird-client.ts';
 import { decideAnnouncement } from './decide-announcement.ts';
 import { LeaseTable } from './lease-table.ts';
 import { SessionMonitor } from './session-monitor.ts';
-import { type AgentObservation, type Observation, SituationReader } from './situation-reader.ts';
+import { type AgentObservation, countHealthyPeers, type Observation, SituationReader } from './situation-reader.ts';
+import { type Withdrawal, WithdrawalStore } from './withdrawal-store.ts';
 
 const TICK_MS = 1_000;
 /** BIRD is asked again this soon after a change, so that `status` does not report a new route as missing. */
@@ -35,6 +36,7 @@ const RESTART_GRACE_MS = 20_000;
 export interface AnnouncerOptions {
   readonly clock: Clock;
   readonly journal: Journal;
+  readonly stateFolder: string;
   readonly announcementNetwork: AnnouncementNetwork;
   readonly observe: () => AgentObservation;
   /** Returns a function that gives a hash of the mh tables of the named services. */
@@ -67,6 +69,7 @@ export class Announcer {
   readonly #table: LeaseTable;
   readonly #files: TrackedFiles;
   readonly #monitor: SessionMonitor;
+  readonly #withdrawal: WithdrawalStore;
   readonly #situations = new SituationReader();
   #stored: StoredConfig | null = null;
   #announcements: readonly Announcement[] = [];
@@ -78,6 +81,7 @@ export class Announcer {
     this.#table = new LeaseTable(options.announcementNetwork);
     this.#files = new TrackedFiles({ clock, journal, onChange: () => this.#update() });
     this.#monitor = new SessionMonitor(new BirdClient(BIRD_SOCKET), journal);
+    this.#withdrawal = new WithdrawalStore(options.stateFolder, journal, clock.wall());
   }
 
   /** Adopts the leases that the kernel has. Call this after IPVS has the services of new VIPs, or at the start. */
@@ -130,6 +134,24 @@ export class Announcer {
     this.#tryChange(() => this.#table.removeAll());
   }
 
+  /** Withdraws all announcements until the next call with undefined. The BGP sessions stay up. */
+  setWithdrawal(withdrawal: Withdrawal | undefined): void {
+    this.#withdrawal.set(withdrawal);
+    this.#update();
+  }
+
+  /** Lists the announcements that would have fewer than `min_directors` without this director. */
+  findWithdrawalObjections(): string[] {
+    const stored = this.#stored;
+    if (stored === null) return [];
+    const observation = { ...this.#options.observe(), nowMs: this.#options.clock.now(), stored };
+    return this.#announcements.flatMap(({ config, status }) => {
+      const needed = { announced: config.minDirectors, withdrawn: 0, waiting: 1, failed: 1 }[status.state];
+      const count = countHealthyPeers(config, observation);
+      return count < needed ? [formatTooFewDirectors(config.name, count, needed)] : [];
+    });
+  }
+
   get announcedVips(): string[] {
     return this.#listFirstVips(({ status }) => status.state === 'announced');
   }
@@ -141,14 +163,17 @@ export class Announcer {
 
   get state(): BgpState | undefined {
     if (this.#stored === null) return undefined;
+    const [{ self, config }, withdrawal] = [this.#stored, this.#withdrawal.state];
     const getDigest = this.#options.createDigester();
-    const announcements = this.#announcements.map(({ config: { name, vips }, services, status }) => ({
-      name,
-      vips: [...vips],
+    const announcements = this.#announcements.map(({ config: own, services, status }) => ({
+      name: own.name,
+      vips: [...own.vips],
       ...status,
       tableDigest: getDigest(services),
+      minDirectors: own.minDirectors,
+      isStandby: own.standby.includes(self),
     }));
-    return { announcements, ...this.#monitor.view };
+    return { daemon: config.bgp?.daemon, announcements, ...this.#monitor.view, ...(withdrawal && { withdrawal }) };
   }
 
   #listFirstVips(isSelected: (announcement: Announcement) => boolean): string[] {
@@ -195,6 +220,7 @@ export class Announcer {
       kernel,
       files: this.#files.states(),
       sessions,
+      withdrawal: this.#withdrawal.state,
     };
     const exported = sessions && listExportedVips(sessions);
     const [leases, lastResorts] = [new Map<Address, number>(), new Set<Address>()];

@@ -26,6 +26,8 @@ export interface Situation {
   /** Whether neither a router nor a peer can be reached, so that this director misses new connections and drains. */
   readonly isCutOff: boolean;
   readonly isStalled: boolean;
+  /** The description of an operator's withdrawal. */
+  readonly withdrawal: string | undefined;
   readonly removedBy: string | undefined;
   readonly existingFile: string | undefined;
   readonly hasUncheckedFile: boolean;
@@ -56,7 +58,8 @@ export function decideAnnouncement(config: AnnouncementConfig, situation: Situat
 
 /** A fault counts only while a peer is healthy, so that a fault of all directors never withdraws the whole site. */
 function findWithdrawalReason({ onQuorumLoss }: AnnouncementConfig, situation: Situation): string | undefined {
-  const { removedBy, existingFile, failingService, hasLastingTableErrors, peers } = situation;
+  const { withdrawal, removedBy, existingFile, failingService, hasLastingTableErrors, peers } = situation;
+  if (withdrawal !== undefined) return withdrawal;
   if (removedBy !== undefined) return `the configuration of ${removedBy} no longer has this director`;
   if (existingFile !== undefined) return `the tracked file ${existingFile} exists`;
   const healthy = peers.find(({ isHealthy }) => isHealthy)?.director;

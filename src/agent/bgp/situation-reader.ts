@@ -13,6 +13,7 @@ import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 import type { AnnouncingPeer, Situation } from './decide-announcement.ts';
 import type { KernelView } from './lease-table.ts';
+import { describeWithdrawal, type Withdrawal } from './withdrawal-store.ts';
 
 /** A configuration that the kernel rejects is rolled back within this time. */
 const TABLE_FAILURE_MS = 10_000;
@@ -41,6 +42,7 @@ export interface Observation extends AgentObservation {
   readonly kernel: KernelView;
   readonly files: Readonly<Record<string, TrackerState>>;
   readonly sessions: readonly SessionState[] | null;
+  readonly withdrawal: Withdrawal | undefined;
 }
 
 export class SituationReader {
@@ -64,6 +66,7 @@ export class SituationReader {
       linkUpMs,
       isCutOff,
       isStalled: observation.delayMs >= STALL_MS,
+      withdrawal: observation.withdrawal && describeWithdrawal(observation.withdrawal),
       removedBy: findRemovingPeer(stored.generation, observation.peers)?.director,
       existingFile: config.track.files.find((path) => files[path] === 'down'),
       hasUncheckedFile: config.track.files.some((path) => files[path] === 'unknown'),
@@ -100,9 +103,21 @@ function listRouterLinks({ vips }: AnnouncementConfig, { config, self }: StoredC
   return (sessions.length > 0 ? sessions.map(({ source }) => source) : dips).map((dip) => dip.interface);
 }
 
+/** Counts the peers that announce the VIPs to a router, and have no degraded service on them. */
+export function countHealthyPeers(config: AnnouncementConfig, observation: PeerObservation): number {
+  const inContact = observation.peers.filter((peer) => isInContact(peer, observation.nowMs));
+  return inContact.filter((peer) => describePeer(peer, config, observation)?.isHealthy).length;
+}
+
+type PeerObservation = Pick<Observation, 'nowMs' | 'stored' | 'peers' | 'hasOtherDrains'>;
+
 const toSet = memoize((vips: readonly string[]) => new Set(vips));
 
-function describePeer(peer: Peer, { vips }: AnnouncementConfig, observation: Observation): AnnouncingPeer | undefined {
+function describePeer(
+  peer: Peer,
+  { vips }: AnnouncementConfig,
+  observation: PeerObservation,
+): AnnouncingPeer | undefined {
   const { director, lastMessage } = peer;
   const { generation, hash } = observation.stored;
   const isListed = (list: readonly string[]): boolean => vips.some((vip) => toSet(list).has(vip));

@@ -141,6 +141,16 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import('./failover/command.ts')).failoverCommand(),
       },
       {
+        name: 'withdraw',
+        summary: 'withdraw the BGP routes of a director',
+        load: async () => (await import('./withdraw/withdraw-command.ts')).withdrawCommand(),
+      },
+      {
+        name: 'announce',
+        summary: 'return a withdrawn director to service',
+        load: async () => (await import('./withdraw/announce-command.ts')).announceCommand(),
+      },
+      {
         name: 'block',
         summary: 'block abusive clients from all services, or list the blocks',
         load: async () => (await import('./block/block-command.ts')).blockCommand(),
@@ -182,7 +192,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: 'export',
-        summary: 'export a topology for keepalived, ipvsadm, DNS or Ansible',
+        summary: 'export a topology for keepalived, ipvsadm, BIRD, FRR and others',
         load: async () => (await import('./export.ts')).exportCommand(),
       },
     ],

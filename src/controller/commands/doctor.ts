@@ -2,13 +2,16 @@
  * `lvsctl doctor`: checks each step of a request's path, from DNS to the response, and prints the problems with their
  * fixes.
  */
+
 import { writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { MASKED } from '../../model/config/describe/settings-to-yaml.ts';
 import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../model/repeated-lines.ts';
+import { buildAnnouncementRows, buildSessionRows } from '../../model/status/announcements.ts';
 import type { VerificationFinding } from '../../model/status/verification.ts';
 import { collectEvidence } from '../cluster/doctor/collect-diagnostic-data.ts';
 import { diagnose } from '../cluster/doctor/diagnose.ts';
+import type { ClusterEvidence } from '../cluster/doctor/diagnostic-data.ts';
 import type { Finding } from '../cluster/doctor/finding.ts';
 import { formatSupportBundle } from '../cluster/doctor/support-bundle.ts';
 import { maskTopology } from '../cluster/history/topology-text.ts';
@@ -17,6 +20,7 @@ import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput, type Output } from '../output/output.ts';
+import { formatTable } from '../output/table.ts';
 import { type ClusterOptions, openCluster, readCluster } from './context/load-cluster.ts';
 import { describeFileError } from './context/load-topology.ts';
 
@@ -76,11 +80,21 @@ async function run(options: DoctorOptions): Promise<number> {
       output.note(`wrote the collected data to ${options.bundle}, with secrets masked`);
     }
     output.document({ schema: 1, cluster: config.cluster, findings, verification: evidence.verification });
+    printAnnouncements(evidence, output);
     printFindings(findings, evidence.verification, config.cluster, output);
     return toExitCode([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);
   }
+}
+
+/** A share is no finding unless it is 0, but the operator may know what to expect. */
+function printAnnouncements({ hosts }: ClusterEvidence, output: Output): void {
+  const views = hosts.flatMap(({ host, wanted, read }) =>
+    wanted.director === null ? [] : [{ director: host, state: read?.facts.agent?.state ?? null, silence: null }],
+  );
+  for (const rows of [buildAnnouncementRows(views), buildSessionRows(views)])
+    if (rows.length > 1) output.text(`${formatTable(rows)}\n`);
 }
 
 function printFindings(

@@ -1,6 +1,8 @@
 /** Reads from the agents' states which directors announce which VIPs. */
+
 import { memoize } from '../memoize.ts';
 import type { AgentState } from './agent-state.ts';
+import { formatShare } from './announced-traffic.ts';
 import type { AnnouncementState, SessionState } from './bgp-state.ts';
 import type { DirectorView } from './status-tables.ts';
 
@@ -30,26 +32,40 @@ export function collectAnnouncedVips(state: AgentState, isManaged: boolean): Rea
   return isManaged ? collectLeasedAndExported(state) : collectLeased(state);
 }
 
+/** Whether a router learns all VIPs of the announcement from the director, as far as the agent can tell. */
+export function isRouted(state: AgentState, { vips }: AnnouncementState): boolean {
+  const announced = collectAnnouncedVips(state, state.bgp?.daemon !== 'external');
+  return vips.every((vip) => announced.has(vip));
+}
+
+export function formatTooFewDirectors(announcement: string, left: number, needed: number): string {
+  return `announcement ${announcement} would be left with ${left} working director${left === 1 ? '' : 's'}, but needs ${needed} (min_directors)`;
+}
+
 /** Builds the table of announcements for `lvsctl status`, starting with the header row. */
 export function buildAnnouncementRows(views: readonly DirectorView[]): string[][] {
   const names = new Set(views.flatMap(({ state }) => state?.bgp?.announcements.map(({ name }) => name) ?? []));
   const rows = [...names].flatMap((name) =>
     views.flatMap(({ director, state }) => {
       const own = findAnnouncement(state, name);
-      if (own === undefined) return state === null ? [[name, director, 'unknown', '', '', '']] : [];
-      const exported = listExportedVips(state?.bgp?.sessions);
-      const count = state?.bgp?.sessions
-        ? `${own.vips.filter((vip) => exported.has(vip)).length}/${own.vips.length}`
-        : 'unknown';
-      return [[name, director, own.state, count, own.tableDigest, formatVips(own.vips)]];
+      if (state === null) return [[name, director, 'unknown', '', '', '', '']];
+      if (own === undefined) return [];
+      const [exported, share] = [formatExported(state, own), formatShare(state, name, views)];
+      return [[name, director, own.state, exported, share, own.tableDigest, formatVips(own.vips)]];
     }),
   );
-  return [['Announcement', 'Director', 'State', 'Exported', 'Table', 'VIPs'], ...rows];
+  return [['Announcement', 'Director', 'State', 'Exported', 'Share', 'Table', 'VIPs'], ...rows];
+}
+
+/** Formats how many VIPs of the announcement BIRD exports, such as `2/2`. */
+export function formatExported({ bgp }: AgentState, { vips }: AnnouncementState): string {
+  const exported = listExportedVips(bgp?.sessions);
+  return bgp?.sessions ? `${vips.filter((vip) => exported.has(vip)).length}/${vips.length}` : 'unknown';
 }
 
 const MAX_SHOWN_VIPS = 3;
 
-function formatVips(vips: readonly string[]): string {
+export function formatVips(vips: readonly string[]): string {
   const more = vips.length - MAX_SHOWN_VIPS;
   return `${vips.slice(0, MAX_SHOWN_VIPS).join(' ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

@@ -1,5 +1,7 @@
 /** What an agent reports about its announced VIPs and BGP sessions. */
+
 import { z } from 'zod';
+import { ANNOUNCEMENT_STATES } from './announcement-states.ts';
 import { openEnum } from './open-enum.ts';
 
 const announcementState = z.object({
@@ -9,11 +11,14 @@ const announcementState = z.object({
    * `announced`: the agent renews the lease. `waiting`: it will announce when `reason` has passed. `withdrawn`: it has
    * removed the routes because of `reason`. `failed`: it cannot change the addresses.
    */
-  state: openEnum(['announced', 'waiting', 'withdrawn', 'failed']),
+  state: openEnum(ANNOUNCEMENT_STATES),
   reason: z.string().nullable(),
   since: z.number(),
   /** A hash of the order and the weights in the mh tables. It is equal on directors that choose the same realservers. */
   tableDigest: z.string(),
+  /** Absent before release 0.16.0, like `isStandby`. */
+  minDirectors: z.number().int().optional(),
+  isStandby: z.boolean().optional(),
 });
 
 const sessionState = z.object({
@@ -27,7 +32,19 @@ const sessionState = z.object({
   exported: z.array(z.string()),
 });
 
+const withdrawalState = z.object({
+  owner: z.string(),
+  reason: z.string().nullable(),
+  since: z.number(),
+  /** Why the withdrawal is not on disk, so that it would not survive a restart. */
+  writeError: z.string().nullable(),
+});
+
 export const bgpState = z.object({
+  /** Absent before release 0.16.0. */
+  daemon: openEnum(['bird', 'external']).optional(),
+  /** Present while an operator or `lvsctl maintain` has withdrawn the director. */
+  withdrawal: withdrawalState.optional(),
   announcements: z.array(announcementState),
   /** null with an external routing daemon, and while the agent cannot read BIRD. */
   sessions: z.array(sessionState).nullable(),
@@ -38,3 +55,4 @@ export const bgpState = z.object({
 export type BgpState = z.infer<typeof bgpState>;
 export type AnnouncementState = z.infer<typeof announcementState>;
 export type SessionState = z.infer<typeof sessionState>;
+export type WithdrawalState = z.infer<typeof withdrawalState>;

@@ -4,8 +4,11 @@
  */
 import type { AgentState } from './agent-state.ts';
 
-/** `timed_weight` stands for `until` in `POST /v1/weight`, and `config_changes` for `base` in `PUT /v1/config`. */
-export const CAPABILITIES = ['timed_weight', 'config_changes'] as const;
+/**
+ * `timed_weight` stands for `until` in `POST /v1/weight`, `config_changes` for `base` in `PUT /v1/config`, and
+ * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`.
+ */
+export const CAPABILITIES = ['timed_weight', 'config_changes', 'withdrawal'] as const;
 
 export function hasCapability({ capabilities = [] }: AgentState, name: (typeof CAPABILITIES)[number]): boolean {
   return capabilities.includes(name);

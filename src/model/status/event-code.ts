@@ -38,6 +38,8 @@ export const EVENT_CODES = {
   'bgp.announced': 'The director has started to announce the VIPs of an announcement.',
   'bgp.waiting': 'The director does not announce yet, for example because it is copying the connection tables.',
   'bgp.withdrawn': 'The director has withdrawn the VIPs of an announcement.',
+  'bgp.withdrawal_set': 'An operator or `lvsctl maintain` has withdrawn the director.',
+  'bgp.withdrawal_removed': 'The withdrawal was removed, so the director announces again when it is ready.',
   'bgp.failed': 'The agent could not change the addresses or routes of an announcement.',
   'bgp.session_up': 'A BGP session of the managed BIRD is established.',
   'bgp.session_down': 'A BGP session of the managed BIRD has ended.',

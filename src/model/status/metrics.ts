@@ -9,6 +9,8 @@ import type {
   PolicyState,
   ServiceState,
 } from './agent-state.ts';
+import { buildBgpFamilies } from './bgp-metrics.ts';
+import { buildStateSamples, buildTableFamilies, gauge, type Row } from './metric-tables.ts';
 import { formatExposition, type MetricFamily, type Sample } from './prometheus-format.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
@@ -80,14 +82,13 @@ export function buildFamilies(fullState: AgentState, usage?: ProcessUsage): Metr
     ...buildAgentFamilies(state),
     ...buildInstanceFamilies(state.vrrp.instances),
     ...buildTableFamilies(INSTANCE, instances),
+    ...buildBgpFamilies(fullState),
     ...buildCheckFamilies(state.checks),
     ...buildTableFamilies(DESTINATION, destinations),
     ...buildTableFamilies(POLICY, policies),
     ...buildTableFamilies(PEER, peers),
   ];
 }
-
-type Row<T> = readonly [type: MetricFamily['type'], name: string, help: string, read: (item: T) => number];
 
 // biome-ignore format: a table
 const PROCESS: readonly Row<ProcessUsage>[] = [
@@ -155,33 +156,6 @@ const POLICY: readonly Row<PolicyState>[] = [
   ['gauge', 'lvs_service_rising', 'Number of realservers whose weight is still rising gradually (slow start).', ({ rising }) => rising.length],
   ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];
-
-function buildTableFamilies<T>(
-  rows: readonly Row<T>[],
-  items: readonly { item: T; labels: Sample['labels'] }[],
-): MetricFamily[] {
-  return rows.map(([type, name, help, read]) => {
-    const samples = items.map(({ item, labels }) => ({ labels, value: read(item) }));
-    return { type, name, help, samples };
-  });
-}
-
-function gauge(name: string, help: string, samples: readonly Sample[]): MetricFamily {
-  return { type: 'gauge', name, help, samples };
-}
-
-/**
- * Returns one series per possible state. The series of the current state has the value 1 and all other series have 0,
- * so a single query finds the current state.
- */
-function buildStateSamples<State extends string>(
-  all: readonly State[],
-  now: State,
-  key: string,
-  labels: Sample['labels'],
-): Sample[] {
-  return all.map((state) => ({ labels: { ...labels, [key]: state }, value: Number(state === now) }));
-}
 
 function buildAgentFamilies({ cluster, director, release, version, overrides }: AgentState): MetricFamily[] {
   const weights = overrides.map(({ realserver, service, weight }) => ({

@@ -38,7 +38,7 @@ export function areSameRates(rates: Rates | undefined, other: Rates | undefined)
   return rates === other || COUNTERS.every((counter) => rates?.[counter] === other?.[counter]);
 }
 
-function sumRates(all: readonly Rates[]): Rates {
+export function sumRates(all: readonly Rates[]): Rates {
   return buildRates((counter) => all.reduce((sum, rates) => sum + rates[counter], 0));
 }
 

@@ -1,3 +1,6 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Announcer } from '../../../src/agent/bgp/announcer.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
@@ -19,7 +22,19 @@ services: { http: { listen: "${VIP}:80", mode: dr } }`);
   return stored;
 }
 
-function start({ own = {}, peer = {}, keys = {}, network = new FakeAnnouncementNetwork() } = {}) {
+function createFolder() {
+  const folder = mkdtempSync(join(tmpdir(), 'lvsctl-announcer-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+function start({
+  own = {},
+  peer = {},
+  keys = {},
+  network = new FakeAnnouncementNetwork(),
+  stateFolder = createFolder(),
+} = {}) {
   const clock = new FakeClock();
   const message = { generation: 1, hash: 'hash-1', announcedVips: [VIP], degradedVips: [], ...peer };
   const seen = {
@@ -45,6 +60,7 @@ function start({ own = {}, peer = {}, keys = {}, network = new FakeAnnouncementN
   const announcer = new Announcer({
     clock,
     journal,
+    stateFolder,
     announcementNetwork: network,
     observe,
     createDigester: () => () => '',
@@ -57,7 +73,7 @@ function start({ own = {}, peer = {}, keys = {}, network = new FakeAnnouncementN
     const { state, reason } = announcer.state.announcements[0];
     return reason === null ? state : `${state}: ${reason}`;
   };
-  return { announcer, clock, network, seen, message, after };
+  return { announcer, stateFolder, clock, network, seen, message, after };
 }
 
 const NO_QUORUM = { hasLostQuorum: () => true };
@@ -159,4 +175,38 @@ it('leaves an interface lvs0 of another program alone', () => {
   network.addAddresses('lvs0', ['10.8.0.1'], null);
   expect(start({ network }).after(3_000)).toMatch(/^failed: another program has created the interface lvs0/);
   expect(network.on('lvs0')).toEqual({ '10.8.0.1': null });
+});
+
+it('stays withdrawn after a reboot, and joins in the usual order afterwards', () => {
+  const { announcer, network, stateFolder, after } = start();
+  after(2_000);
+  announcer.setWithdrawal({ owner: 'ops', reason: 'new card', since: 1 });
+  expect([network.on('lvs0'), network.on('lvs1'), network.accepted]).toEqual([{}, {}, [VIP]]);
+  const next = start({ stateFolder, own: { isResyncing: true }, peer: { atMs: -9_000 } });
+  expect([next.after(60_000), next.network.on('lvs0')]).toEqual(['withdrawn: requested by ops (new card)', {}]);
+  delete next.message.atMs;
+  next.announcer.setWithdrawal(undefined);
+  expect([next.after(1_000), readdirSync(stateFolder)]).toEqual([expect.stringMatching(/^waiting: the resync/), []]);
+  next.seen.isResyncing = false;
+  expect(next.after(1_000)).toBe('announced');
+});
+
+it.each(['', '{"owner":', 'null', '[]'])('takes the damaged file %j for a withdrawal, at every start', (text) => {
+  const stateFolder = createFolder();
+  writeFileSync(join(stateFolder, 'withdrawal.json'), text);
+  expect(start({ stateFolder }).after(5_000)).toMatch(/^withdrawn.*unreadable/);
+  const { announcer, after } = start({ stateFolder });
+  expect(after(5_000)).toMatch(/^withdrawn/);
+  announcer.setWithdrawal(undefined);
+  expect(start({ stateFolder }).after(5_000)).toBe('announced');
+});
+
+it.each([
+  [{}, 0],
+  [{ keys: { minDirectors: 2 } }, 1],
+  [{ peer: { degradedVips: [VIP] } }, 1],
+  [{ peer: { atMs: -9_000 } }, 1],
+])('counts its healthy peers before a withdrawal with %j', (options, objections) => {
+  const { announcer, after } = start(options);
+  expect([after(5_000), announcer.findWithdrawalObjections().length]).toEqual(['announced', objections]);
 });

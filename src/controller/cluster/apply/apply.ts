@@ -25,7 +25,7 @@ import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
 import { convergeHost, failHost, type HostRun, type Run } from './execute-host-commands.ts';
 import { pinBackups, unpinBackups } from './force-backup-state.ts';
-import { guardAnnouncements } from './guard-announcements.ts';
+import { awaitJoin, guardAnnouncements, isJoining, sortJoinersLast } from './guard-announcements.ts';
 import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { prepareRealserver } from './prepare-realservers.ts';
@@ -77,7 +77,7 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
     (name) => !run.shared.pins.some(({ instance }) => instance === name),
   );
   const stages: (readonly [name: ApplyStage, work: () => Promise<boolean>])[] = [
-    ['removed directors', () => retireRemovedDirectors(run, directors, verifier.access.config)],
+    ['removed directors', () => retireRemovedDirectors(run, directors, verifier.access)],
     [
       'baseline',
       () =>
@@ -88,10 +88,7 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
     ],
     ['realservers', () => prepareHosts(run, changing, others)],
     ['holds', () => pinBackups(run, directors)],
-    [
-      'directors',
-      () => runInSequence(run, sortDirectorsForApply(changing), (host) => updateDirector(run, host, verifier)),
-    ],
+    ['directors', () => updateDirectors(run, changing, verifier)],
     ['release of holds', () => unpinBackups(run, directors)],
     [
       'return routes',
@@ -122,14 +119,21 @@ function hasPendingChanges({ shared }: Run, { target, facts }: HostRun): boolean
   return planHostChanges(target.wanted, facts, buildHostContext(facts, shared)).changes.length > 0;
 }
 
+function updateDirectors(run: Run, hosts: readonly HostRun[], verifier: ApplyVerifier): Promise<boolean> {
+  const ordered = sortJoinersLast(verifier.access.config, sortDirectorsForApply(hosts), run.hosts);
+  return runInSequence(run, ordered, (host) => updateDirector(run, host, verifier));
+}
+
 async function updateDirector(run: Run, host: HostRun, verifier: ApplyVerifier): Promise<boolean> {
+  const joins = isJoining(verifier.access.config, host);
   if (!(await guardAnnouncements(run, host, verifier.access))) return false;
   if (!(await prepareJoins(run, host, verifier.access))) return false;
   const isReady = await applyDirector(run, host);
   // The new configuration may be the reason why the director is not ready. It must then be undone.
   const runsNewConfig =
     host.failure?.kind === 'failed' && host.facts.agent?.state?.config.hash === run.shared.configHash;
-  return (isReady || runsNewConfig) && (await verifier.verifyCanary(run, host)) && isReady;
+  if (!(isReady || runsNewConfig) || !(await verifier.verifyCanary(run, host)) || !isReady) return false;
+  return !joins || (await awaitJoin(run, host, verifier.access));
 }
 
 /**

@@ -33,11 +33,16 @@ export function findInUseReasons(
     ...states.flatMap((state) => checkRealserverInUse(getWholeDrainTarget(config, host), state, empty.has(host))),
     ...states.filter(({ director }) => director === host).flatMap(checkDirectorInUse),
     ...checkExternalVips(config, states, host),
-    ...listAnnouncementsOf(config, host).map(({ name }) => ({
-      why: `${host} announces ${name} by BGP`,
-      hint: `remove ${host} from the topology and run lvsctl apply`,
-    })),
+    ...checkAnnouncements(config, states, host),
   ]);
+}
+
+function checkAnnouncements(config: Config, states: readonly AgentState[], host: string): InUseReason[] {
+  if (states.some(({ director, bgp }) => director === host && bgp?.withdrawal !== undefined)) return [];
+  return listAnnouncementsOf(config, host).map(({ name }) => ({
+    why: `${host} announces ${name} by BGP`,
+    hint: `lvsctl withdraw ${host}`,
+  }));
 }
 
 function checkExternalVips(config: Config, states: readonly AgentState[], host: string): InUseReason[] {

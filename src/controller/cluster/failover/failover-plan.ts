@@ -112,7 +112,7 @@ export function validateFailoverRequest(config: Config, request: FailoverRequest
 function validateNames({ instances, directors, bgp }: Config, { instance, to }: FailoverRequest): void {
   const announced = bgp?.announcements.find(({ name }) => instances.length === 0 || [instance].flat().includes(name));
   if (announced !== undefined && !instances.some(({ name }) => name === announced.name)) {
-    const hint = `to take a director out, list only the others in bgp.announce.${announced.name}.directors, and run lvsctl apply`;
+    const hint = 'to take a director out, run lvsctl withdraw DIRECTOR';
     throw new FailoverRefusedError(`${announced.name} is announced by BGP, and has no MASTER to move`, [hint], true);
   }
   if (instances.length === 0) throw new FailoverRefusedError('the topology has no VRRP instance', [], true);

@@ -13,8 +13,8 @@ import {
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
-import { findAnnouncementObjections } from './announcing-directors.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
+import { findMaintenanceObjections, findMaintenanceWithdrawals } from './withdraw-for-maintenance.ts';
 
 export interface MaintainedHost {
   readonly name: string;
@@ -109,9 +109,13 @@ export function previewBatches(
     const next = chooseNextBatch(config, states, waiting, getBatchSize(sizes, batches.length, hosts.length));
     if (next.hosts.length === 0) return { batches, objections: next.objections };
     const directors = next.hosts.filter(({ isDirector }) => isDirector);
+    // The states no longer tell how many directors announce once an earlier batch has restored one.
+    const restoresDirector = findMaintenanceWithdrawals(states).some(({ director }) =>
+      batches.flat().includes(director),
+    );
     const objections = directors.flatMap(({ name }) => [
       ...findExternalVipRisks(config, states, name).objections,
-      ...findAnnouncementObjections(config, name),
+      ...(restoresDirector ? [] : findMaintenanceObjections(config, states, name)),
     ]);
     if (objections.length > 0) return { batches, objections };
     batches.push(next.hosts.map(({ name }) => name));
@@ -125,14 +129,16 @@ export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[
 }
 
 /**
- * Sorts the hosts for maintenance. Hosts that an earlier run left drained come first. The MASTER comes last, so that
+ * Sorts the hosts for maintenance. Hosts that an earlier run left drained or withdrawn come first. The MASTER comes last, so that
  * the MASTER role moves only once.
  */
 export function sortForMaintenance(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
   const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
+  const withdrawn = new Set(findMaintenanceWithdrawals(states).map(({ director }) => director));
   const rank = ({ name, isDirector }: MaintainedHost): number => {
     if (!isDirector) return alreadyDrained.has(name) ? 0 : 1;
-    return 2 + countServingRoles(states.find(({ director }) => director === name));
+    if (withdrawn.has(name)) return 2;
+    return 3 + countServingRoles(states.find(({ director }) => director === name));
   };
   return hosts.toSorted((a, b) => rank(a) - rank(b));
 }

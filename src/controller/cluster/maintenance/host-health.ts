@@ -1,9 +1,11 @@
 /** Decides whether a host is healthy, for `maintain` and the module `wait_healthy`. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { findJoinProblem } from '../announcement/await-announcement.ts';
 import { findDirectorProblem } from '../verify/select-findings.ts';
 
 export interface HealthSubject {
@@ -42,7 +44,14 @@ export function findHostProblem(
       .filter((service) => drainTarget?.services.includes(service.name) && !state.waiting?.includes(service.name))
       .flatMap((service) => findServiceHealthProblem(service, state, name, sinceMs) ?? []);
   });
-  return (isDirector ? findDirectorProblem(config, views, name) : null) ?? problems[0] ?? null;
+  const own = isDirector ? (findDirectorProblem(config, views, name) ?? findPendingJoin(views, name)) : null;
+  return own ?? problems[0] ?? null;
+}
+
+function findPendingJoin(views: readonly DirectorView[], name: string): string | null {
+  const state = views.find(({ director }) => director === name)?.state;
+  const problem = state ? findJoinProblem(state) : null;
+  return problem === null || problem.isWithdrawn ? null : problem.why;
 }
 
 function findServiceHealthProblem(

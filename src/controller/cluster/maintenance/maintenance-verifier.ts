@@ -8,6 +8,8 @@ export interface MaintenanceVerifier {
   verifyRealserver(target: DrainTarget): Promise<readonly VerificationFinding[]>;
   /** Returns the failures that would affect clients if this director were MASTER. */
   verifyDirector(director: string): Promise<readonly VerificationFinding[]>;
+  /** Returns the findings of all directors, whether they serve clients or not. */
+  listFindings(): Promise<readonly VerificationFinding[]>;
   verifyCluster(): Promise<VerificationReport>;
 }
 
@@ -21,10 +23,11 @@ export type WithAccess = <Result>(
 ) => Promise<Result>;
 
 export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVerifier {
+  const listFindings = () => withAccess(null, async (access) => (await verifyCluster(access)).findings);
   return {
+    listFindings,
     verifyRealserver: (target) => withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target)),
-    verifyDirector: (director) =>
-      withAccess(null, async (access) => findOwnFailures((await verifyCluster(access)).findings, director)),
+    verifyDirector: async (director) => findOwnFailures(await listFindings(), director),
     verifyCluster: () => withAccess(null, (access) => verifyOutcome(access)),
   };
 }

@@ -17,7 +17,6 @@ import {
 import type { PollClock } from '../poll-clock.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { verifyState } from '../verify/state-verification.ts';
-import { findAnnouncementObjections } from './announcing-directors.ts';
 import { type DirectorConnections, fetchAllStates, fetchAllViews } from './director-connections.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
@@ -40,15 +39,13 @@ export interface EvacuationOptions {
 
 /**
  * Moves all MASTER roles of a director to other directors.
- * @returns null once the director carries no traffic; otherwise the reason why it must stay in service, with hints for
+ * @returns null once the director is no MASTER; otherwise the reason why it must stay in service, with hints for
  * the operator
  */
 export async function evacuateDirector(options: EvacuationOptions): Promise<HostProblem | null> {
   const { config, connections, director, time } = options;
   if (!hasSuccessor(config))
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
-  const [objection] = findAnnouncementObjections(config, director);
-  if (objection !== undefined) return { why: objection, hints: [] };
   const blocker = await checkExternalVips(options);
   if (blocker !== null) return blocker;
   for (;;) {
@@ -132,8 +129,8 @@ function findInstanceWithoutMaster(
 }
 
 /** Whether there is another director, or unmanaged peers that can hold every VIP. */
-function hasSuccessor({ instances, directors, externalVips = [] }: Config): boolean {
+function hasSuccessor({ instances, directors, externalVips = [], bgp }: Config): boolean {
   if (directors.length > 1) return true;
-  const hasOtherVips = externalVips.length > 0 || directors.some(({ vips }) => vips.length > 0);
+  const hasOtherVips = bgp !== undefined || externalVips.length > 0 || directors.some(({ vips }) => vips.length > 0);
   return !hasOtherVips && instances.length > 0 && instances.every(({ foreignPeers }) => foreignPeers.length > 0);
 }

@@ -4,8 +4,9 @@
  * work, and undrains the hosts. At the end, it verifies the cluster.
  *
  * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
- * drained. A host whose work never started is undrained.
+ * drained or withdrawn. A host whose work never started returns to service.
  */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { type BatchSize, getBatchSize } from '../batch-size.ts';
@@ -23,6 +24,12 @@ import type { MaintenanceVerifier } from './maintenance-verifier.ts';
 import { evacuateDirector } from './move-master-roles.ts';
 import { formatStepNumber, runStep } from './step-progress.ts';
 import { waitUntilReady } from './wait-until-ready.ts';
+import {
+  announceAfterMaintenance,
+  checkWithdrawal,
+  findMaintenanceWithdrawals,
+  withdrawForMaintenance,
+} from './withdraw-for-maintenance.ts';
 
 export interface MaintenanceOptions {
   readonly config: Config;
@@ -145,8 +152,10 @@ async function findAlreadyFinished({
   const finished = await work.finished(hosts.map(({ name }) => name));
   if (finished.size === 0) return [];
   const states = await fetchAllStates(connections, time);
-  const isUndrained = (name: string): boolean => getDrainOwnership(states, name).ours?.length === 0;
-  const done = hosts.filter(({ name }) => finished.has(name) && isUndrained(name));
+  const withdrawn = findMaintenanceWithdrawals(states).map(({ director }) => director);
+  const isInService = (name: string): boolean =>
+    getDrainOwnership(states, name).ours?.length === 0 && !withdrawn.includes(name);
+  const done = hosts.filter(({ name }) => finished.has(name) && isInService(name));
   for (const { name } of done) reporter.done(name, 'already finished by an earlier, interrupted run', 'good');
   return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
 }
@@ -219,8 +228,8 @@ function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedH
 }
 
 /**
- * Drains the hosts and moves their MASTER roles to other directors. Returns the drains once the work may start,
- * otherwise the reason why the maintenance must stop.
+ * Drains the hosts, moves their MASTER roles to other directors, and withdraws them. Returns the drains once the work
+ * may start, otherwise the reason why the maintenance must stop.
  */
 async function takeOutOfService(
   run: MaintenanceOptions,
@@ -237,13 +246,12 @@ async function takeOutOfService(
   if (stopping()) return { kind: 'interrupted', why: 'why' in drains ? drains.why : 'interrupted', hints: [] };
   if ('why' in drains) return createPolicyStop(drains.why, drains.hints);
   for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
-    const blocker = await evacuateDirector({
-      ...context,
-      verifier: run.verifier,
-      director: name,
-      resyncTimeoutMs: run.timeoutMs,
-    });
-    if (blocker !== null) return createPolicyStop(blocker.why, blocker.hints);
+    const own = { ...context, verifier: run.verifier, director: name, timeoutMs: limits.timeoutMs };
+    const blocker =
+      (await checkWithdrawal(own, run.verifier)) ??
+      (await evacuateDirector({ ...own, resyncTimeoutMs: run.timeoutMs })) ??
+      (stopping() ? null : await withdrawForMaintenance(own, owner, run.work.what));
+    if (blocker !== null && !stopping()) return createPolicyStop(blocker.why, blocker.hints);
   }
   return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : drains;
 }
@@ -275,7 +283,15 @@ async function returnToService(
       return result('unhealthy', { ...createHostFailure(name, problem.why), hints: [...problem.hints] });
     for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
       run.reporter.line(note);
-    return result('done', null);
+    const { doing, warn } = run.reporter;
+    const why = await announceAfterMaintenance({
+      ...run,
+      director: name,
+      doing,
+      warn,
+      stopping: () => run.signal.aborted,
+    });
+    return why === null ? result('done', null) : result('unhealthy', createHostFailure(name, why));
   } catch (error) {
     return result('failed', toHostFailure(name, error));
   }

@@ -4,15 +4,14 @@
  * would become a second MASTER.
  */
 
-import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listHeldExternalVips } from '../../../model/status/external-vips.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
 import { createHostFailure, type HostFailure } from '../host-failure.ts';
-import { findWithdrawalObjections } from '../maintenance/announcing-directors.ts';
 import { findExternalVipRisks } from '../maintenance/external-vip-holders.ts';
+import type { ClusterAccess } from '../verify/verify-cluster.ts';
 import { handOverRoles, listMasterInstances } from './hand-over-roles.ts';
 import { type ClusterMember, findSameMachine, isStillMember } from './removed-host-records.ts';
 import {
@@ -23,6 +22,7 @@ import {
   withRemovedHosts,
 } from './removed-host-session.ts';
 import type { RemovedHost } from './removed-hosts-plan.ts';
+import { checkRemovedAnnouncer, withdrawRemovedDirector } from './withdraw-removed-director.ts';
 
 /** Agents send one peer sync message per second, so a director that is silent for this long has stopped. */
 const SILENCE_MS = 4_000;
@@ -34,7 +34,7 @@ const POLL_MS = 500;
 export async function retireRemovedDirectors(
   run: Run,
   directors: readonly HostRun[],
-  config: Config,
+  access: ClusterAccess,
 ): Promise<boolean> {
   if (run.shared.removed === undefined) return true;
   const { hosts, members } = run.shared.removed;
@@ -46,7 +46,7 @@ export async function retireRemovedDirectors(
       if (run.stopping()) return false;
       const isRetired =
         'host' in session
-          ? await retireDirector(run, directors, session, members, config)
+          ? await retireDirector(run, directors, session, members, access)
           : await requireSilence(run, directors, session.removed, session.failure);
       const cause = 'failure' in session ? session.failure.message : null;
       if (!isRetired || !(await recordCleanUp(run, directors, session.removed, cause))) return false;
@@ -64,37 +64,34 @@ async function retireDirector(
   directors: readonly HostRun[],
   session: Extract<RemovedHostSession, { host: unknown }>,
   members: readonly ClusterMember[],
-  config: Config,
+  access: ClusterAccess,
 ): Promise<boolean> {
   const { host, removed } = session;
   const machine = describeMachine(session);
   if (isStillMember(members, machine)) return true;
   const isOurs = [removed.cluster, host.target.wanted.cluster].includes(host.facts.directorOf ?? '');
-  const [objection] = isOurs ? findObjections(config, directors, host) : [];
+  const [objection] = isOurs ? findObjections(directors, host) : [];
   if (objection !== undefined)
     return failHost(run, host, createHostFailure(removed.name, `cannot remove this director: ${objection}`));
-  if (isOurs && !(await handOverRoles(run, directors, host))) return false;
+  const isOutOfService =
+    !isOurs ||
+    ((await checkRemovedAnnouncer(run, host, access)) &&
+      (await handOverRoles(run, directors, host)) &&
+      (await withdrawRemovedDirector(run, host, access)));
+  if (!isOutOfService) return false;
   // A director that stays as a realserver keeps its other settings. The following stages update them.
   return findSameMachine(members, machine).length > 0 ? uninstallAgent(run, host) : destroyDirector(run, host);
 }
 
-/** Lists the external and announced VIPs that the remaining directors cannot serve without the removed one. */
-function findObjections(config: Config, directors: readonly HostRun[], { facts }: HostRun): readonly string[] {
+/** Lists the external VIPs that the remaining directors cannot serve without the removed one. */
+function findObjections(directors: readonly HostRun[], { facts }: HostRun): readonly string[] {
   const own = facts.agent?.state;
   if (own == null) return [];
   const endpoints = directors.flatMap(({ target }) => target.wanted.director?.endpoints ?? []);
   const used = new Set(endpoints.map(({ address }) => address));
   const externalVips = [...used].filter((address) => listHeldExternalVips(own).includes(address));
-  const views = directors.map((one) => ({
-    director: one.target.wanted.host,
-    state: one.facts.agent?.state ?? null,
-    silence: null,
-  }));
-  const others = views.flatMap(({ state }) => state ?? []);
-  return [
-    ...findExternalVipRisks({ externalVips }, [own, ...others], own.director).objections,
-    ...findWithdrawalObjections(config, own, views),
-  ];
+  const others = directors.flatMap((one) => one.facts.agent?.state ?? []);
+  return findExternalVipRisks({ externalVips }, [own, ...others], own.director).objections;
 }
 
 /** Fails if a removed director that SSH cannot reach still runs, because nothing would keep it from being MASTER. */

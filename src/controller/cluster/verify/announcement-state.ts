@@ -3,16 +3,20 @@ import { LEASE_INTERFACE } from '../../../model/config/bgp.ts';
 import type { AnnouncementConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { collectAnnouncedVips, findAnnouncement } from '../../../model/status/announcements.ts';
-import type { SessionState } from '../../../model/status/bgp-state.ts';
+import { getAnnouncedTraffic } from '../../../model/status/announced-traffic.ts';
+import { collectAnnouncedVips, findAnnouncement, isRouted } from '../../../model/status/announcements.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { describeDownSession, suggestFix, verifySession } from './bgp-session-state.ts';
 import { createStateFinding } from './state-finding.ts';
 
-const SESSION_HINT =
-  'check that the router has this director as a neighbour, with the same AS numbers and password, and that TCP port 179 is open';
+/** With fewer new connections per second, chance alone can leave a director without any. */
+const BUSY_CONNECTIONS = 10;
+/** The kernel's estimate of a rate starts at 0. */
+const WARM_UP_MS = 15_000;
 
-export function verifyAnnouncements({ bgp }: Config, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyAnnouncements(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
+  const { bgp } = config;
   if (bgp === undefined || views.length === 0) return [];
   const isManaged = bgp.daemon === 'bird';
   const external = `the routes were not verified, because lvsctl does not read an external routing daemon; it must export the addresses of ${LEASE_INTERFACE}`;
@@ -21,12 +25,13 @@ export function verifyAnnouncements({ bgp }: Config, views: readonly DirectorVie
       const states = views.flatMap(({ director, state }) => (announcement.directors.includes(director) && state) || []);
       return [
         ...verifyDirectorCount(announcement, states, isManaged),
-        ...states.flatMap((state) => verifyDirector(announcement, state, isManaged)),
+        ...states.flatMap((state) => verifyDirector(config, announcement, state)),
+        ...compareShares(announcement, states),
         ...compareTables(announcement, states),
       ];
     }),
     ...views.flatMap(
-      ({ director, state }) => state?.bgp?.sessions?.flatMap((one) => verifySession(director, one)) ?? [],
+      ({ director, state }) => state?.bgp?.sessions?.flatMap((one) => verifySession(config, director, one)) ?? [],
     ),
     ...(isManaged ? [] : [createStateFinding('state.routes_unknown', {}, external)]),
   ];
@@ -60,55 +65,58 @@ function verifyDirectorCount(
   return [createStateFinding('state.few_announcers', {}, message)];
 }
 
-function verifyDirector(
-  announcement: AnnouncementConfig,
-  state: AgentState,
-  isManaged: boolean,
-): VerificationFinding[] {
+function verifyDirector(config: Config, announcement: AnnouncementConfig, state: AgentState): VerificationFinding[] {
   const [{ name }, { director, bgp }] = [announcement, state];
   const own = findAnnouncement(state, name);
   if (own === undefined || announcement.vips.some((vip) => !own.vips.includes(vip))) {
     const message = `${director} does not have the VIPs of announcement ${name} yet`;
     return [createStateFinding('state.not_applied', { director }, message, ['run lvsctl apply'])];
   }
-  if (own.state === 'withdrawn')
-    return [createStateFinding('state.withdrawn', { director }, `${director} has withdrawn ${name}: ${own.reason}`)];
+  if (own.state === 'withdrawn') {
+    const message = `${director} has withdrawn ${name}: ${own.reason}`;
+    if (bgp?.withdrawal === undefined) return [createStateFinding('state.withdrawn', { director }, message)];
+    const hint = `to return it to service, run lvsctl announce ${director}`;
+    return [createStateFinding('state.withdrawn_on_request', { director }, message, [hint])];
+  }
   if (own.state !== 'announced') {
     const code = own.state === 'waiting' ? 'state.announcement_pending' : 'state.route_not_exported';
     return [createStateFinding(code, { director }, `${director} does not announce ${name}: ${own.reason}`)];
   }
-  const [vip] = listUnannouncedVips(announcement, state, isManaged);
+  const [vip] = listUnannouncedVips(announcement, state, config.bgp?.daemon === 'bird');
   if (vip === undefined) return [];
-  const [cause, hint] = explainMissingRoute(vip, bgp);
+  const [cause, ...hints] = explainMissingRoute(config, state, vip);
   const message = `${director} exports ${vip} to no router: ${cause}`;
-  return [createStateFinding('state.route_not_exported', { director }, message, [hint])];
+  return [createStateFinding('state.route_not_exported', { director }, message, hints)];
 }
 
-function explainMissingRoute(vip: string, bgp: AgentState['bgp']): [cause: string, hint: string] {
+function explainMissingRoute(
+  config: Config,
+  { director, bgp }: AgentState,
+  vip: string,
+): [cause: string, ...hints: string[]] {
   const repair = 'run lvsctl apply; for details, run on the director: journalctl -u bird';
   if (bgp?.sessions == null) return [`the agent cannot read BIRD (${bgp?.problem ?? 'no answer yet'})`, repair];
   const sessions = bgp.sessions.filter(({ address }) => address.includes(':') === vip.includes(':'));
   if (sessions.length === 0 || sessions.some(({ isEstablished }) => isEstablished))
     return ['BIRD has no route for it on an established session', repair];
-  return [sessions.map(describeDownSession).join('; '), SESSION_HINT];
+  return [sessions.map(describeDownSession).join('; '), ...sessions.map((one) => suggestFix(config, director, one))];
 }
 
-function describeDownSession({ peer, address, detail }: SessionState): string {
-  return `the BGP session with ${peer} (${address}) is down (${detail})`;
-}
-
-function verifySession(director: string, session: SessionState): VerificationFinding[] {
-  const { peer, address, isEstablished, bfd } = session;
-  if (!isEstablished)
-    return [
-      createStateFinding('state.session_down', { director }, `${director}: ${describeDownSession(session)}`, [
-        SESSION_HINT,
-      ]),
-    ];
-  if (bfd !== 'down') return [];
-  const message = `${director}: BFD with ${peer} (${address}) is down, so the router notices a crash only after the hold time`;
-  const hint = 'enable BFD on the router and allow UDP port 3784, or set `bfd: false` for this peer';
-  return [createStateFinding('state.bfd_down', { director }, message, [hint])];
+/** Only the traffic shows whether the router uses a route. */
+function compareShares({ name, standby }: AnnouncementConfig, states: readonly AgentState[]): VerificationFinding[] {
+  const busy = states.find((state) => {
+    const { connections } = getAnnouncedTraffic(state, name);
+    return findAnnouncement(state, name)?.state === 'announced' && connections >= BUSY_CONNECTIONS;
+  });
+  if (busy === undefined) return [];
+  return states.flatMap((state) => {
+    const [own, { director, at }] = [findAnnouncement(state, name), state];
+    if (own === undefined || !isRouted(state, own) || standby.includes(director)) return [];
+    if (at - own.since < WARM_UP_MS || getAnnouncedTraffic(state, name).packets > 0) return [];
+    const message = `${director} announces ${name}, but gets none of the traffic that reaches ${busy.director}`;
+    const hint = `check that the router accepts the route of ${director}, uses multipath, and includes the ports in its hash`;
+    return [createStateFinding('state.no_share', { director }, message, [hint])];
+  });
 }
 
 /** Directors with different configurations have their own alarm. */

@@ -15,6 +15,7 @@ const ANNOUNCEMENT_DELAYS_MS: Readonly<Record<string, number>> = {
   'state.route_not_exported': 20_000,
   'state.session_down': 10_000,
   'state.bfd_down': 5_000,
+  'state.no_share': PEER_DELAY_MS,
   'state.withdrawn': PEER_DELAY_MS,
   'state.tables_differ': PEER_DELAY_MS,
 };

@@ -21,8 +21,10 @@ const ANNOUNCEMENT_SEVERITIES = {
   'state.routes_unknown': 'not-verified',
   'state.few_announcers': 'warning',
   'state.withdrawn': 'warning',
+  'state.withdrawn_on_request': 'warning',
   'state.session_down': 'warning',
   'state.bfd_down': 'warning',
+  'state.no_share': 'warning',
   'state.tables_differ': 'warning',
 } as const;
 

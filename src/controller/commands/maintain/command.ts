@@ -15,6 +15,7 @@ import {
 import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
 import { createMaintenanceVerifier } from '../../cluster/maintenance/maintenance-verifier.ts';
 import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
+import { findMaintenanceWithdrawals } from '../../cluster/maintenance/withdraw-for-maintenance.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -36,6 +37,7 @@ import {
   formatDryRun,
   getMaintenanceOutcomes,
   printLeftoverDrains,
+  printLeftoverWithdrawals,
   printMaintenanceResult,
 } from './render.ts';
 import { createWork, type WorkOptions } from './task-from-options.ts';
@@ -57,6 +59,7 @@ HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!
   2. runs the command on them as root (it may reboot the host), or once on this machine with --local;
   3. waits until the health checks pass on every director and the hosts answer for the VIP, then undrains them.
 Directors are done last, one at a time. Each hands over its MASTER roles first and returns as BACKUP.
+A director that announces VIPs by BGP is withdrawn, and must announce again before the next one starts.
 A weight override or timed drain is restored after the work. At the end, maintain verifies the cluster.
 A batch is never larger than the quorum of each service allows.
 
@@ -82,7 +85,7 @@ Examples:
 Exit codes:
   0    success
   2    the command or playbook failed on a host, or the cluster fails its verification at the end
-  3    stopped: drain timed out, host unhealthy afterwards, quorum at risk, or --max-fail exceeded
+  3    stopped: drain timed out, host unhealthy afterwards, quorum or min_directors at risk, or --max-fail exceeded
   4    a host is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -212,9 +215,11 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
       signal: interrupt.signal,
     });
     progress.end();
-    const drained = findMaintenanceDrains((await directorConnections.views()).flatMap(({ state }) => state ?? []));
+    const statesAfter = (await directorConnections.views()).flatMap(({ state }) => state ?? []);
+    const [drained, withdrawn] = [findMaintenanceDrains(statesAfter), findMaintenanceWithdrawals(statesAfter)];
     printMaintenanceResult(output, end, drained);
-    output.document(buildMaintenanceDocument(cluster.config.cluster, end, drained));
+    printLeftoverWithdrawals(output, withdrawn);
+    output.document({ ...buildMaintenanceDocument(cluster.config.cluster, end, drained), withdrawn });
     return toExitCode(getMaintenanceOutcomes(end));
   } finally {
     progress.end();

@@ -3,6 +3,7 @@
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
 import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/rolling-maintenance.ts';
+import type { MaintenanceWithdrawal } from '../../cluster/maintenance/withdraw-for-maintenance.ts';
 import type { Outcome } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
@@ -31,6 +32,16 @@ export function printLeftoverDrains(
     if (hosts.some(({ name }) => name === drain.realserver))
       output.note(`${formatLeftoverDrain(drain)}; this run resumes its maintenance`);
     else output.warn(`${formatLeftoverDrain(drain)}; to return it to service, run lvsctl undrain ${drain.realserver}`);
+  }
+}
+
+/** Reports the directors that are still withdrawn at the end of a run, also by an earlier run. */
+export function printLeftoverWithdrawals(output: Output, withdrawn: readonly MaintenanceWithdrawal[]): void {
+  for (const { director, owner } of withdrawn) {
+    output.warn(`${director} stays withdrawn (by ${owner})`);
+    output.note(
+      `hint: run the same lvsctl maintain to resume, or lvsctl announce ${director} to return it to service as it is`,
+    );
   }
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { listLeasedVips } from '../../../model/status/announcements.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { createDirectorAgent } from '../../cluster/director-agent.ts';
 import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
@@ -191,6 +192,10 @@ async function handOverAll(
     views = await pollDirectors(polledDirectors)
   ) {
     const { to, back, force } = request;
+    if (!back && request.instance === null && isAnnouncing(views, director))
+      return createFailedResult(
+        `${director} announces VIPs by BGP, which a failover does not move; use lvsctl maintain ${director} --playbook, or run lvsctl withdraw ${director} first`,
+      );
     const instance = back ? request.instance : listNextInstances(views, director, request.instance);
     const [move] = instance?.length === 0 ? [] : planFailover(config, views, { instance, to, back, force }).moves;
     if (move === undefined) break;
@@ -202,6 +207,10 @@ async function handOverAll(
     if (problem !== null) return createFailedResult(problem);
   }
   return { changed: done.length > 0, moved: done };
+}
+
+function isAnnouncing(views: readonly DirectorView[], name: string): boolean {
+  return views.some(({ director, state }) => director === name && state && listLeasedVips(state).length > 0);
 }
 
 /**

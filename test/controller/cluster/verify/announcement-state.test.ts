@@ -1,46 +1,13 @@
 import { expect, it } from 'vitest';
-import { findWithdrawalObjections } from '../../../../src/controller/cluster/maintenance/announcing-directors.ts';
 import { verifyAnnouncements } from '../../../../src/controller/cluster/verify/announcement-state.ts';
 import { judgeVerification } from '../../../../src/controller/cluster/verify/verdict.ts';
-import { agentState } from '../../host/facts/agent-state-fixture.ts';
-import { loadConfig } from './director-views.ts';
-
-const VIP = '10.9.0.1';
-const BIRD = 'asn: 64513, peers: { router: { address: 10.0.0.254, asn: 64512 } }';
-
-const buildConfig = (daemon = BIRD, keys = '') =>
-  loadConfig(`
-cluster: a
-directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
-bgp: { ${daemon}, announce: { public: { vips: [${VIP}]${keys} } } }`);
-
-function buildState(director, { own, session, ...rest } = {}) {
-  const announcement = {
-    name: 'public',
-    vips: [VIP],
-    state: 'announced',
-    reason: null,
-    since: 1,
-    tableDigest: 'a',
-    ...own,
-  };
-  const sessions = [
-    { peer: 'router', address: '10.0.0.254', isEstablished: true, detail: '', bfd: 'up', exported: [VIP], ...session },
-  ];
-  return agentState({ director, bgp: { announcements: [announcement], sessions, problem: null, ...rest } });
-}
+import { BIRD, buildConfig, buildState, buildViews, DOWN, WITHDRAWN } from '../announcement/announcer-fixture.ts';
 
 function judge(first, second, config = buildConfig()) {
-  const views = Object.entries({ lb1: first, lb2: second }).map(([director, own]) => ({
-    director,
-    state: own && buildState(director, own),
-  }));
+  const views = buildViews(first, second);
   const { passed, findings } = judgeVerification(config, { views, findings: verifyAnnouncements(config, views) });
   return [passed, ...findings.map(({ code }) => code.replace('state.', ''))];
 }
-
-const DOWN = { session: { isEstablished: false, exported: [] } };
-const WITHDRAWN = { own: { state: 'withdrawn' }, session: { exported: [] } };
 
 it.each([
   ['all is well', {}, {}, [true]],
@@ -50,6 +17,9 @@ it.each([
   ['a director is joining', { own: { state: 'waiting' } }, {}, [false, 'announcement_pending']],
   ['BFD is down', { session: { bfd: 'down' } }, {}, [true, 'bfd_down']],
   ['one director has withdrawn', WITHDRAWN, {}, [true, 'withdrawn']],
+  ['an operator has withdrawn one', { ...WITHDRAWN, withdrawal: {} }, {}, [true, 'withdrawn_on_request']],
+  ['one gets none of much traffic', {}, { rate: 50 }, [true, 'no_share']],
+  ['one gets none of little traffic', {}, { rate: 2 }, [true]],
   ['both have withdrawn', WITHDRAWN, WITHDRAWN, [false, 'not_announced', 'withdrawn', 'withdrawn']],
   ['one has withdrawn and one is silent', WITHDRAWN, null, [false, 'not_announced', 'withdrawn']],
   ['both are silent', null, null, [true, 'announcer_unknown']],
@@ -59,19 +29,24 @@ it.each([
   expect(judge(first, second)).toEqual(expected);
 });
 
-it('warns below min_directors, and then lets no director leave', () => {
-  const config = buildConfig(BIRD, ', min_directors: 2');
-  expect(judge(WITHDRAWN, {}, config)).toEqual([true, 'few_announcers', 'withdrawn']);
-  const object = (first) =>
-    findWithdrawalObjections(
-      config,
-      buildState('lb3'),
-      Object.entries({ lb1: first, lb2: {} }).map(([director, own]) => ({
-        director,
-        state: buildState(director, own),
-      })),
-    );
-  expect([object({}), object(DOWN)]).toEqual([[], [expect.stringContaining('but needs 2')]]);
+it('warns below min_directors', () => {
+  expect(judge(WITHDRAWN, {}, buildConfig(BIRD, ', min_directors: 2'))).toEqual([true, 'few_announcers', 'withdrawn']);
+});
+
+it('expects no traffic on a standby, or on a director that has just announced', () => {
+  expect(judge({}, { rate: 50 }, buildConfig(BIRD, ', standby: [lb1]'))).toEqual([true]);
+  expect(judge({ own: { since: buildState('lb1').at - 1_000 } }, { rate: 50 })).toEqual([true]);
+});
+
+it.each([
+  ['Idle BGP Error: Bad peer AS', /not in AS 64512: check bgp.peers.router.asn/],
+  ['Idle Received: Bad peer AS', /check bgp.asn, and that the router has the neighbour 10.0.0.1 with AS 64513/],
+  ['Active Socket: Connection refused', /the router rejects the session/],
+  ['Connect Received: Bad peer AS', /the router does not answer/],
+  ['Connect', /needs a password.*TCP port 179/],
+])('says what to check if BIRD reports %s', (detail, advice) => {
+  const findings = verifyAnnouncements(buildConfig(), buildViews({ session: { ...DOWN.session, detail } }, {}));
+  expect(findings.map(({ hints }) => hints.join())).toEqual(Array(2).fill(expect.stringMatching(advice)));
 });
 
 it('does not claim to know the routes of an external daemon', () => {

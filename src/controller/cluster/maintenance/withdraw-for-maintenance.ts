@@ -1,0 +1,112 @@
+/** Withdraws a director for its maintenance, and restores it. An operator's own withdrawal is never changed. */
+import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
+import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { WithdrawalState } from '../../../model/status/bgp-state.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { awaitAnnouncement } from '../announcement/await-announcement.ts';
+import { DEFAULT_WITHDRAWAL_TIMEOUT_MS, withdrawDirector } from '../announcement/withdraw-director.ts';
+import { findWithdrawalObjections, withoutAnnouncer } from '../announcement/withdrawal-objections.ts';
+import type { DirectorAgent } from '../director-agent.ts';
+import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance-drains.ts';
+import { HostError } from '../host-failure.ts';
+import type { PollClock } from '../poll-clock.ts';
+import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
+import type { HostProblem, MaintenanceVerifier } from './maintenance-verifier.ts';
+
+export interface AnnouncerMaintenance {
+  readonly config: Config;
+  readonly connections: DirectorConnections;
+  readonly director: string;
+  /** The limit of each wait, or null for the defaults. */
+  readonly timeoutMs: number | null;
+  readonly doing: (host: string, what: string) => void;
+  readonly warn: (message: string) => void;
+  readonly stopping: () => boolean;
+  readonly time: PollClock;
+}
+
+export interface MaintenanceWithdrawal extends Omit<WithdrawalState, 'writeError'> {
+  readonly director: string;
+}
+
+/** Returns the withdrawals that `lvsctl maintain` has made. */
+export function findMaintenanceWithdrawals(states: readonly AgentState[]): MaintenanceWithdrawal[] {
+  return states.flatMap(({ director, bgp }) => {
+    if (bgp?.withdrawal === undefined) return [];
+    const { owner, reason, since } = bgp.withdrawal;
+    return MAINTENANCE_CLAIM(reason ?? '') ? [{ director, owner, reason, since }] : [];
+  });
+}
+
+export function findMaintenanceObjections(
+  config: Config,
+  states: readonly AgentState[],
+  director: string,
+  findings?: readonly VerificationFinding[],
+): string[] {
+  const own = states.find((state) => state.director === director);
+  const views = states.map((state) => ({ director: state.director, state, silence: null }));
+  const objections = own ? findWithdrawalObjections(withoutAnnouncer(config, director), own, views, findings) : [];
+  return objections.map((objection) => `cannot withdraw ${director}: ${objection}`);
+}
+
+/** @returns why the other directors cannot take the announced traffic of this one, or null */
+export async function checkWithdrawal(
+  { config, connections, director, time }: AnnouncerMaintenance,
+  verifier: MaintenanceVerifier,
+): Promise<HostProblem | null> {
+  if (listAnnouncementsOf(config, director).length === 0) return null;
+  const findings = await verifier.listFindings();
+  const objections = findMaintenanceObjections(config, await fetchAllStates(connections, time), director, findings);
+  return objections.length === 0 ? null : { why: objections.join('; '), hints: ['lvsctl status shows the directors'] };
+}
+
+/** @returns null once the work may start. Otherwise the director is as it was before. */
+export async function withdrawForMaintenance(
+  options: AnnouncerMaintenance,
+  owner: string,
+  what: string,
+): Promise<HostProblem | null> {
+  const { connections, director, timeoutMs } = options;
+  const { agent, state } = await readDirector(options);
+  if (!state.bgp?.announcements.length) return null;
+  const isNew = state.bgp.withdrawal === undefined;
+  let isReady = false;
+  try {
+    const problem = await withdrawDirector({
+      ...options,
+      agent,
+      readViews: () => connections.views(),
+      request: isNew ? { owner, reason: formatMaintenanceReason(what) } : null,
+      timeoutMs: timeoutMs ?? DEFAULT_WITHDRAWAL_TIMEOUT_MS,
+      doing: (text) => options.doing(director, text),
+    });
+    isReady = problem === null && !options.stopping();
+    return problem;
+  } finally {
+    // If this fails too, the end of the run reports that the director stays withdrawn.
+    if (isNew && !isReady) await agent.post('/v1/announce', {}).catch(() => undefined);
+  }
+}
+
+/** @returns why the director does not announce after its maintenance, or null */
+export async function announceAfterMaintenance(options: AnnouncerMaintenance): Promise<string | null> {
+  const { config, director, warn } = options;
+  if (listAnnouncementsOf(config, director).length === 0) return null;
+  const { agent, state } = await readDirector(options);
+  if (findMaintenanceWithdrawals([state]).length > 0) await agent.post('/v1/announce', {});
+  const problem = await awaitAnnouncement({ ...options, agent, doing: (what) => options.doing(director, what) });
+  if (!problem?.isWithdrawn) return problem?.why ?? null;
+  warn(problem.why);
+  return null;
+}
+
+async function readDirector(options: AnnouncerMaintenance): Promise<{ agent: DirectorAgent; state: AgentState }> {
+  const { connections, director, time } = options;
+  const state = (await fetchAllStates(connections, time)).find((own) => own.director === director);
+  const agent = connections.agents().get(director);
+  if (state === undefined || agent === undefined)
+    throw new HostError(director, 'its agent runs under another name', ['run lvsctl apply']);
+  return { agent, state };
+}

@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest';
+import { withdrawDirector } from '../../../../src/controller/cluster/announcement/withdraw-director.ts';
+import { buildState, buildViews, WITHDRAWN } from './announcer-fixture.ts';
+
+/** lb1 gets packets until `stopMs`, and lb2 gets them afterwards unless they are lost. */
+async function withdraw({ stopMs = 2_000, isLost = false, after = {}, writeError = null, rate = 20, ...options } = {}) {
+  let nowMs = 0;
+  const posts = [];
+  const agent = {
+    name: 'lb1',
+    post: async (path) => void posts.push(path),
+    state: async () => {
+      const withdrawn = posts.at(-1) === '/v1/withdraw' && { ...WITHDRAWN, withdrawal: { writeError }, ...after };
+      return buildState('lb1', { rate, inPackets: Math.min(nowMs, stopMs), ...withdrawn });
+    },
+  };
+  const problem = await withdrawDirector({
+    agent,
+    readViews: async () => buildViews(null, { inPackets: isLost ? 0 : nowMs }),
+    request: { owner: 'ops', reason: null },
+    timeoutMs: 30_000,
+    doing() {},
+    stopping: () => false,
+    time: {
+      now: () => nowMs,
+      pause: async (ms) => {
+        nowMs += ms;
+      },
+    },
+    ...options,
+  });
+  return { outcome: problem?.outcome, why: problem?.why, nowMs, posts };
+}
+
+it('waits for 4 s after the last packet', async () => {
+  expect(await withdraw({ stopMs: 10_000 })).toEqual({ nowMs: 14_000, posts: ['/v1/withdraw'] });
+});
+
+it.each([
+  [{ stopMs: Infinity }, /30 s after the withdrawal of lb1, packets .* still arrive/],
+  [{ after: { session: {} } }, /BIRD still exports 10.9.0.1/],
+  [{ after: { own: { state: 'failed', reason: 'EPERM' } } }, /cannot remove the routes of public \(EPERM\)/],
+])('gives up with %j', async (options, why) => {
+  expect(await withdraw(options)).toMatchObject({ outcome: 'timeout', why: expect.stringMatching(why) });
+});
+
+it('undoes a withdrawal after which steady traffic reaches no director', async () => {
+  expect(await withdraw({ isLost: true })).toMatchObject({
+    outcome: 'undone',
+    posts: ['/v1/withdraw', '/v1/announce'],
+  });
+  for (const options of [{ rate: 0 }, { stopMs: 0 }, { isForced: true }])
+    expect((await withdraw({ isLost: true, ...options })).posts).toEqual(['/v1/withdraw']);
+});
+
+it('fails if the withdrawal is not on disk', async () => {
+  await expect(withdraw({ writeError: 'ENOSPC' })).rejects.toThrow('would not survive a reboot: ENOSPC');
+});
