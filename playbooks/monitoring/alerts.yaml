@@ -155,3 +155,59 @@ groups:
         annotations:
           summary: 'the metrics on {{ $labels.instance }} are no longer updated, so the other alerts cannot fire'
           runbook: docs/runbooks.md#lvsmetricsstale
+      - alert: LvsNotAnnounced
+        expr: >-
+          sum by (cluster, announcement) (lvs_bgp_announced * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) == 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: 'no director of cluster {{ $labels.cluster }} announces {{ $labels.announcement }} to a router'
+          runbook: docs/runbooks.md#lvsnotannounced
+      - alert: LvsFewAnnouncers
+        expr: >-
+          (sum by (cluster, announcement) (lvs_bgp_announced * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) > 0) < max by (cluster, announcement) (lvs_bgp_min_directors * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'only {{ $value }} directors of cluster {{ $labels.cluster }} announce {{ $labels.announcement }}, which is below min_directors'
+          runbook: docs/runbooks.md#lvsfewannouncers
+      - alert: LvsRouteMissing
+        expr: >-
+          lvs_bgp_announced == 0 unless ignoring (announcement) lvs_bgp_withdrawn == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.director $labels.instance }} does not announce {{ $labels.announcement }}'
+          runbook: docs/runbooks.md#lvsroutemissing
+      - alert: LvsBgpSessionDown
+        expr: >-
+          lvs_bgp_session_up == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the BGP session of {{ or $labels.director $labels.instance }} with {{ $labels.router }} is down'
+          runbook: docs/runbooks.md#lvsbgpsessiondown
+      - alert: LvsBfdDown
+        expr: >-
+          lvs_bgp_bfd_up == 0 and lvs_bgp_session_up == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the BGP session of {{ or $labels.director $labels.instance }} with {{ $labels.router }} is up without BFD'
+          runbook: docs/runbooks.md#lvsbfddown
+      - alert: LvsNoShare
+        expr: >-
+          (lvs_bgp_packets_per_second == 0 and lvs_bgp_announced == 1 and lvs_bgp_standby == 0) * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info) and on (cluster, announcement) max by (cluster, announcement) (lvs_bgp_connections_per_second * on (job, instance) group_left (cluster) max by (job, instance, cluster) (lvs_agent_info)) >= 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.director $labels.instance }} announces {{ $labels.announcement }}, but gets none of its traffic'
+          runbook: docs/runbooks.md#lvsnoshare
+      - alert: LvsForgottenWithdrawal
+        expr: >-
+          lvs_bgp_withdrawn == 1
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.director $labels.instance }} has been withdrawn for more than a day'
+          runbook: docs/runbooks.md#lvsforgottenwithdrawal

@@ -1,4 +1,5 @@
 /** Checks metrics, alert rules and the dashboard with promtool. Each alert must fire for its own fault only. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -6,6 +7,7 @@ import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { formatClusterMetrics, formatMetrics } from '../../src/model/status/metrics.ts';
+import { buildState } from '../controller/cluster/announcement/announcer-fixture.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
 import { createAgentState } from '../controller/tui/cluster-fixture.ts';
 import { ROOT } from './lvsctl-runner.ts';
@@ -27,6 +29,7 @@ async function promtool(...args: string[]): Promise<{ readonly output: string; r
 }
 
 const state = agentState({
+  bgp: buildState('lb1').bgp,
   exchange: { key: 'k', peers: [{ director: 'lb2', address: '10.77.1.12', heardAt: 1, generation: 3, agrees: true }] },
   policies: [
     {
@@ -87,6 +90,20 @@ type Series = readonly (readonly [series: string, values: string])[];
 const formatSeries = (director: string, name: string, labels = ''): string =>
   `${name}{job="lvs",instance="${director}"${labels === '' ? '' : `,${labels}`}}`;
 
+const announcement = (director, name, value) => [
+  formatSeries(director, `lvs_bgp_${name}`, 'announcement="wide"'),
+  `${value}x2880`,
+];
+const session = (director, name, value) => [
+  formatSeries(director, `lvs_bgp_${name}`, 'router="edge"'),
+  `${value}x2880`,
+];
+const withdrawn = (director) => [
+  announcement(director, 'announced', 0),
+  announcement(director, 'packets_per_second', 0),
+  [formatSeries(director, 'lvs_bgp_withdrawn'), '1x2880'],
+];
+
 /** Builds two days of samples, one per minute, for a healthy cluster of two directors. `change` overrides series. */
 function buildClusterSeries(change: Series = []): { series: string; values: string }[] {
   const healthy: Series = ['lb1', 'lb2'].flatMap(
@@ -108,6 +125,11 @@ function buildClusterSeries(change: Series = []): { series: string; values: stri
       [formatSeries(item, 'lvs_config_generation'), '3x2880'],
       [formatSeries(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="FAULT"'), '0x2880'],
       [formatSeries(item, 'lvs_alarms'), '0x2880'],
+      ...['announced', 'min_directors'].map((name) => announcement(item, name, 1)),
+      ...['packets_per_second', 'connections_per_second'].map((name) => announcement(item, name, 50)),
+      announcement(item, 'standby', 0),
+      ...['session_up', 'bfd_up'].map((name) => session(item, name, 1)),
+      [formatSeries(item, 'lvs_bgp_withdrawn'), '0x2880'],
       [formatSeries(item, 'lvs_state_timestamp_seconds'), '0+60x2880'],
     ],
   );
@@ -140,18 +162,25 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsVrrpFault: [[formatSeries('lb2', 'lvs_vrrp_state', 'vrrp_instance="public",state="FAULT"'), '1x2880']],
   LvsAlarms: [[formatSeries('lb1', 'lvs_alarms'), '1x2880']],
   LvsMetricsStale: [[formatSeries('lb1', 'lvs_state_timestamp_seconds'), '0x2880']],
+  LvsNotAnnounced: [...withdrawn('lb1'), ...withdrawn('lb2')],
+  LvsFewAnnouncers: [...withdrawn('lb1'), announcement('lb2', 'min_directors', 2)],
+  LvsRouteMissing: [announcement('lb1', 'announced', 0)],
+  LvsBgpSessionDown: [session('lb1', 'session_up', 0), session('lb1', 'bfd_up', 0)],
+  LvsBfdDown: [session('lb1', 'bfd_up', 0)],
+  LvsNoShare: [announcement('lb1', 'packets_per_second', 0)],
+  LvsForgottenWithdrawal: withdrawn('lb1'),
 };
 
 it('each alert fires for its own fault and for no other', async () => {
   expect(Object.keys(FAULTS_BY_ALERT)).toEqual(rules.map(({ alert }) => alert));
   const firing = (alert: string) => `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
-  // Only LvsForgottenDrain needs a whole day. The other cases use one hour, because promtool evaluates every minute.
+  // Only what is forgotten needs a day. The other cases use one hour, because promtool evaluates every minute.
   const tests = [['', []] as const, ...Object.entries(FAULTS_BY_ALERT)].map(([broken, change]) => ({
     interval: '1m',
     input_series: buildClusterSeries(change),
     promql_expr_test: rules.map(({ alert }) => ({
       expr: firing(alert),
-      eval_time: ['', 'LvsForgottenDrain'].includes(broken) ? '25h' : '1h',
+      eval_time: /^$|Forgotten/.test(broken) ? '25h' : '1h',
       exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
     })),
   }));
@@ -179,7 +208,15 @@ async function expectRuleTestsPass(tests: readonly object[]): Promise<void> {
 }
 
 it('alerts that compare directors also fire when all series come from one target, as with lvsctl metrics', async () => {
-  const tests = ['LvsSplitBrain', 'LvsNoMaster', 'LvsConfigDiffers'].map((alert) => ({
+  const tests = [
+    'LvsSplitBrain',
+    'LvsNoMaster',
+    'LvsConfigDiffers',
+    'LvsNotAnnounced',
+    'LvsFewAnnouncers',
+    'LvsRouteMissing',
+    'LvsNoShare',
+  ].map((alert) => ({
     interval: '1m',
     input_series: buildClusterSeries(FAULTS_BY_ALERT[alert]).map(({ series, values }) => ({
       series: series.replace(',instance=', ',instance="desk",director='),

@@ -1,12 +1,15 @@
 /**
  * Builds the IPVS table rows of `lvsctl top`. By default, a row shows the counters of the director that serves the
- * service. The operator can instead choose one director, or all directors side by side. Counters are never summed
- * across directors, because IPVS connection sync copies connections between them, so a connection would be counted
- * twice. Does no I/O.
+ * service, or the total of all directors for an announced VIP. The operator can instead choose one director, or all
+ * directors side by side. Does no I/O.
  */
+
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
+import { findServiceAnnouncement } from '../../../model/status/announced-traffic.ts';
+import { findAnnouncement } from '../../../model/status/announcements.ts';
+import { type COUNTERS, combineService } from './combined-service.ts';
 import { getStaleAge, getStaleFlags, type LiveCluster, type LiveDirector } from './live-cluster-state.ts';
-import { getServiceId, getTrend } from './rate-history.ts';
+import { getServiceId, getTrend, HISTORY_LENGTH } from './rate-history.ts';
 
 /**
  * Selects the director whose counters are shown:
@@ -25,7 +28,7 @@ export function nextPerspective(current: Perspective, directors: number): Perspe
 
 export function formatPerspective({ directors }: LiveCluster, current: Perspective): string {
   if (current === SERVING_DIRECTOR)
-    return directors.some(({ state }) => state?.bgp) ? 'one director only' : 'serving director';
+    return directors.some(({ state }) => state?.bgp) ? 'all directors' : 'serving director';
   return directors[current] === undefined ? 'side by side' : directors[current].name;
 }
 
@@ -39,6 +42,8 @@ export interface DirectorService {
   readonly service: ServiceState;
   /** Whether the director's data is stale. */
   readonly isStale: boolean;
+  /** The services of the directors, if `service` has their combined counters. */
+  readonly parts?: readonly DirectorService[];
 }
 
 /** The row of an IPVS service, with its data from every director. */
@@ -105,7 +110,8 @@ function collectRows({ cluster, perspective, nowMs, everyMs }: RowSource): Table
   const rows: TableRow[] = [];
   for (const service of services) {
     const all = tables.map((table) => table.get(service));
-    const preferredEntry = directors[perspective] === undefined ? all[serving(all)] : all[perspective];
+    const preferredEntry =
+      directors[perspective] === undefined ? (combineAnnounced(all) ?? all[serving(all)]) : all[perspective];
     const shown =
       preferredEntry ?? (directors[perspective] === undefined ? all.find((placed) => placed !== undefined) : undefined);
     if (shown === undefined) continue;
@@ -115,6 +121,20 @@ function collectRows({ cluster, perspective, nowMs, everyMs }: RowSource): Table
     });
   }
   return rows;
+}
+
+/** The health and the weights are those of a director that announces, because only they affect clients. */
+function combineAnnounced(all: readonly (DirectorService | undefined)[]): DirectorService | undefined {
+  const getState = ({ director: { state }, service }: DirectorService) => {
+    const name = state && findServiceAnnouncement(state, service);
+    return name ? findAnnouncement(state, name)?.state : undefined;
+  };
+  const parts = all.filter((own) => own !== undefined).filter((own) => !own.isStale && getState(own) !== undefined);
+  const base = parts.find((own) => getState(own) === 'announced') ?? parts[0];
+  if (base === undefined) return undefined;
+  const others = parts.filter((own) => own !== base).map(({ service }) => service);
+  const isSynced = parts.some(({ director }) => director.state?.sync?.hears);
+  return { ...base, service: combineService(base.service, others, isSynced), parts };
 }
 
 function indexServices(director: LiveDirector, isStale: boolean): Map<string, DirectorService> {
@@ -158,7 +178,6 @@ export function findDestination(entry: DirectorService | undefined, row: Destina
   );
 }
 
-export const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 export type Counter = (typeof COUNTERS)[number];
 
 /** Returns the per-second rate of one traffic counter for a row, or null if the director's data is stale. */
@@ -170,5 +189,15 @@ export function getRate(row: TableRow, counter: Counter): number | null {
 }
 
 export function getRowTrend(row: TableRow): Float32Array {
-  return getTrend(row.shown.director.history, row.shown.service, row.kind === 'service' ? 0 : row.index + 1);
+  const { director, service, parts } = row.shown;
+  if (parts === undefined) return getTrend(director.history, service, row.kind === 'service' ? 0 : row.index + 1);
+  const sum = new Float32Array(HISTORY_LENGTH);
+  for (const part of parts) {
+    const found = row.kind === 'service' ? null : findDestination(part, row);
+    if (found === undefined) continue;
+    const position = found === null ? 0 : part.service.destinations.indexOf(found) + 1;
+    for (const [at, rate] of getTrend(part.director.history, part.service, position).entries())
+      sum[at] = (sum[at] ?? 0) + rate;
+  }
+  return sum;
 }

@@ -1,6 +1,7 @@
 /** The live cluster data of `lvsctl top`: each director's latest state and its arrival time. Does no I/O. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { isSilentForPeers } from '../../../model/status/announced-traffic.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
@@ -170,11 +171,15 @@ export function isServingKnown(cluster: LiveCluster, nowMs: number, everyMs: num
   if (current.length === cluster.directors.length) return true;
   const known = cluster.directors.flatMap(({ state }) => state ?? []);
   const masters = current.flatMap(({ vrrp }) => vrrp.instances.filter(({ state }) => state === 'MASTER'));
+  const leased = new Set(current.flatMap(listLeasedVips));
+  const areOthersDown = cluster.directors.every(
+    (one) => getStaleAge(one, nowMs, everyMs) === null || isSilentForPeers(one.name, current),
+  );
   const held = [
     ...known.flatMap(({ vrrp }) => vrrp.instances.map(({ name }) => masters.some((master) => master.name === name))),
     ...listExternalVips(known).map((vip) => findExternalVipHolders(current, vip).length > 0),
-    // A director that does not respond may still get its share of an announced VIP.
-    ...known.flatMap(listLeasedVips).map(() => false),
+    // A director that does not respond to lvsctl still gets its share of an announced VIP, unless it is down.
+    ...known.flatMap(listLeasedVips).map((vip) => areOthersDown && leased.has(vip)),
   ];
   return held.length > 0 && held.every(Boolean);
 }

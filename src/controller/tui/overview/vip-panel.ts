@@ -1,9 +1,11 @@
-/** The panel that shows which director holds each VIP, and whether connection sync works. Does no I/O. */
+/** The panel that shows which directors serve each VIP, and whether BGP and connection sync work. Does no I/O. */
+
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, measureSegments, type Panel, renderSegments, type Segment } from '../layout/panel.ts';
 import { fitToWidth, getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
+import { buildAnnouncementLines, buildSessionLine } from '../screen/announcement-lines.ts';
 import { buildExternalVipLines, buildSyncLine } from '../screen/role-lines.ts';
 import { getEmptyMessage, type ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
@@ -30,32 +32,43 @@ const DETAILS = ['age', 'priority', 'roles', 'holder'] as const;
 type Detail = (typeof DETAILS)[number];
 
 export function countVipLines(context: ViewContext): number {
-  return listVips(context).length + buildExternalVipLines(context).length + buildSyncLine(context).length;
+  const bgp = [...buildAnnouncementLines(context, 0), ...buildSessionLine(context, 0)];
+  return listVips(context).length + bgp.length + buildExternalVipLines(context).length + buildSyncLine(context).length;
 }
 
 export function buildVipPanel(context: PanelContext): Panel {
   const { area, theme, cluster } = context;
   const vips = listVips(context);
   const external = buildExternalVipLines(context);
-  const isCut = vips.length + external.length > area.height;
+  const announced = buildAnnouncementLines(context, area.width);
+  const isCut = vips.length + announced.length + external.length > area.height;
   // If the list is cut, the VIPs with a problem must be among those that stay.
   const ordered = isCut ? vips.toSorted((a, b) => Number(isHeld(a)) - Number(isHeld(b))) : vips;
   const fits = (lines: readonly Segment[][]): boolean => lines.every((line) => measureSegments(line) <= area.width);
   const shown = ordered.slice(0, area.height);
   const detail = DETAILS.find((candidate) => fits(buildVipLines(shown, candidate, context))) ?? 'holder';
   const sync = buildSyncLine(context);
-  const all = [...buildVipLines(shown, detail, context), ...ordered.slice(area.height).map(() => []), ...external];
-  const empty = cluster.directors.some(({ state }) => state?.bgp)
-    ? 'announced: see lvsctl status'
-    : 'no VRRP instances';
+  const selectAnnounced = (isServed: boolean): Segment[][] =>
+    announced.flatMap((line) => (line.isServed === isServed ? [line.segments] : []));
+  const all = [
+    ...selectAnnounced(false),
+    ...buildVipLines(shown, detail, context),
+    ...ordered.slice(area.height).map(() => []),
+    ...selectAnnounced(true),
+    ...external,
+  ];
+  const keys = [...(vips.length > 0 || announced.length === 0 ? [4] : []), ...(announced.length > 0 ? [9] : [])];
   const lines = [
-    ...limitLines<Segment[]>(all, area.height, (count) => [{ text: `${count} more VIPs (press 4)`, tone: 'dim' }]),
-    ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, empty), tone: 'dim' } as const]] : []),
+    ...limitLines<Segment[]>(all, area.height, (count) => [
+      { text: `${count} more VIPs (press ${keys.join(' or ')})`, tone: 'dim' },
+    ]),
+    ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, 'no VRRP instances'), tone: 'dim' } as const]] : []),
+    ...buildSessionLine(context, area.width),
     ...(fits(sync) ? sync : buildSyncLine(context, { isShort: true })),
   ];
   return {
     title: 'VIPs',
-    tone: vips.every(isHeld) ? 'dim' : 'bad',
+    tone: vips.every(isHeld) && announced.every(({ isServed }) => isServed) ? 'dim' : 'bad',
     lines: lines.map((line) => renderSegments(line, area.width, theme)),
   };
 }

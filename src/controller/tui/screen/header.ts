@@ -17,12 +17,13 @@ export function renderHeader(model: Model, width: number): string[] {
   ];
 }
 
-function renderTabs({ ui, theme }: Model, width: number): string {
+function renderTabs(model: Model, width: number): string {
+  const [{ ui, theme }, { cluster }] = [model, getViewContext(model)];
   const active = getView(ui.place.view);
   const getShortName = (view: TopView): string => view.shortName ?? view.name;
   const build = (getName: (view: TopView) => string): Segment[] =>
-    VIEWS.map((view, index) => {
-      const text = `${index + 1} ${getName(view)}`;
+    VIEWS.filter((view) => view === active || (view.isListed?.(cluster) ?? true)).map((view) => {
+      const text = `${VIEWS.indexOf(view) + 1} ${getName(view)}`;
       if (view !== active) return { text, tone: 'dim' };
       return { text: theme.hasColor ? text : `[${text}]`, tone: 'head' };
     });

@@ -85,8 +85,8 @@ function countHealthyParts(states: readonly AgentState[]): string {
   const vips = new Set([
     ...states.flatMap(({ vrrp }) => vrrp.instances.flatMap((instance) => instance.vips)),
     ...listExternalVips(states),
-    ...states.flatMap(listLeasedVips),
   ]);
+  const announced = new Set(states.flatMap(listLeasedVips));
   const [services, realservers, checked] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const { realserver } of states.flatMap(({ checks }) => checks)) checked.add(realserver);
   for (const { name, destinations } of states.flatMap(({ ipvs }) => ipvs.services)) {
@@ -97,6 +97,7 @@ function countHealthyParts(states: readonly AgentState[]): string {
   const up = [...realservers].filter((name) => checked.has(name)).length;
   const parts = [
     ...(vips.size > 0 ? [`${formatQuantity(vips.size, 'VIP')} held`] : []),
+    ...(announced.size > 0 ? [`${formatQuantity(announced.size, 'VIP')} announced`] : []),
     formatQuantity(services.size, 'service'),
     ...(up > 0 ? [`${formatQuantity(up, 'realserver')} up`] : []),
     ...(realservers.size > up ? [`${formatQuantity(realservers.size - up, 'realserver')} without a check`] : []),

@@ -1,17 +1,23 @@
-/** Builds the lines that show the VRRP roles, external VIPs and connection sync above a table. Does no I/O. */
+/** Builds the lines that show the VRRP roles, announced and external VIPs, and connection sync above a table. Does no I/O. */
+
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, type Segment } from '../layout/panel.ts';
 import { getTextWidth, truncate } from '../layout/text-width.ts';
 import type { ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
+import { buildAnnouncementLines } from './announcement-lines.ts';
 
-/** @param maxLines - the limit for the instances, and also for the external VIPs */
+/** @param maxLines - the limit for the instances, and for each other kind of VIP */
 export function buildRoleLines(context: ViewContext, width: number, maxLines: number): Segment[][] {
   const limit = (lines: readonly Segment[][], rest: string): Segment[][] =>
     limitLines<Segment[]>(lines, maxLines, (count) => [{ text: `${count} more ${rest}`, tone: 'dim' }]);
   return [
     ...limit(buildInstanceLines(context, width), 'instances (press 4)'),
+    ...limit(
+      buildAnnouncementLines(context, width).map(({ segments }) => segments),
+      'announcements (press 9)',
+    ),
     ...limit(buildExternalVipLines(context), 'external VIPs'),
     ...buildSyncLine(context),
   ];

@@ -1,5 +1,6 @@
 /** The list of all views of `lvsctl top`. */
 
+import { bgpView } from './bgp-view.ts';
 import { runsView } from './command-progress-view.ts';
 import { connectionsView } from './connections-view.ts';
 import { eventsView } from './events-view.ts';
@@ -20,6 +21,7 @@ export const VIEWS: readonly TopView[] = [
   eventsView,
   runsView,
   overridesView,
+  bgpView,
 ];
 
 export function getView(name: string): TopView {

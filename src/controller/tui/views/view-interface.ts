@@ -52,6 +52,8 @@ export interface TopView {
   readonly shortName?: string;
   /** A one-line description for the help pane (`?`). */
   readonly description: string;
+  /** Whether the header lists the view for this cluster. By default it does. */
+  readonly isListed?: (cluster: LiveCluster) => boolean;
   readonly list: (context: ViewContext, settings: ListSettings) => Listing;
   readonly describe: (context: ViewContext, key: string) => RowDetails | null;
   /**
