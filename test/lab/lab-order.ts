@@ -16,6 +16,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['resync-layouts'],
   ['scale-out'],
   ['scale-out-hosts'],
+  ['scale-out-maintenance'],
+  ['scale-out-routing'],
   ['stock-hosts'],
   ['stock-firewalls'],
   ['selinux'],

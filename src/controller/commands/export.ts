@@ -15,6 +15,7 @@ import { createOutput } from '../output/output.ts';
 import { describeFileError, readTopology, type TopologyOptions } from './context/load-topology.ts';
 import { resolveSecrets } from './context/resolve-secrets.ts';
 import { exportRealserverCommand } from './export-realserver.ts';
+import { exportRoutingCommand } from './export-routing/command.ts';
 
 interface ExportOptions extends TopologyOptions {
   readonly director?: string;
@@ -29,7 +30,8 @@ Examples:
   lvsctl export ipvsadm topology.yaml | ssh lb1 ipvsadm -R
   lvsctl export dns topology.yaml >> example.com.zone
   lvsctl export ansible topology.yaml > inventory.yaml
-  lvsctl export realserver web2 topology.yaml > web2.sh`;
+  lvsctl export realserver web2 topology.yaml > web2.sh
+  lvsctl export frr topology.yaml --director lb1`;
 
 export function exportCommand(): Command {
   return new Command('export')
@@ -41,6 +43,8 @@ export function exportCommand(): Command {
       createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', formatAnsibleInventory),
     )
     .addCommand(exportRealserverCommand())
+    .addCommand(exportRoutingCommand('bird'))
+    .addCommand(exportRoutingCommand('frr'))
     .addHelpText('after', EXAMPLES);
 }
 

@@ -1,5 +1,5 @@
 /** Facts about announced VIPs and BGP sessions that the controller and the agent share. */
-import { type Address, getFamily } from '../address.ts';
+import { type Address, addressToBytes, type Family, getFamily, getHostPrefix } from '../address.ts';
 import type { AnnouncementConfig, BgpPeerConfig } from './bgp-schema.ts';
 import type { Config, DirectorConfig } from './config.ts';
 
@@ -19,6 +19,19 @@ export const BGP_PASSWORD = {
   pattern: /^[ !#-[\]-~]{1,80}$/,
   format: '1 to 80 printable ASCII characters, without double quotes and backslashes',
 } as const;
+
+/** A router prefers the lowest MED. */
+export const MED = { active: 100, standby: 200, addedForLastResort: 200 } as const;
+
+/** A router ID has the form of an IPv4 address. Without one, the end of an IPv6 address differs between directors. */
+export function chooseRouterId(own: readonly { readonly address: Address }[]): string {
+  const [first] = own.map(({ address }) => address).toSorted((a, b) => getFamily(a) - getFamily(b));
+  return first === undefined ? '' : addressToBytes(first).slice(-4).join('.');
+}
+
+export function listPrefixes(vips: readonly Address[], family: Family): string[] {
+  return vips.filter((vip) => getFamily(vip) === family).map((vip) => `${vip}/${getHostPrefix(vip)}`);
+}
 
 export function toBirdProtocol(peer: string): string {
   return `bgp_${peer}`;

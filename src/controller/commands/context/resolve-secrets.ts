@@ -58,7 +58,7 @@ async function resolveInstanceSecrets(instance: InstanceConfig): Promise<Instanc
   };
 }
 
-async function resolvePeerPassword(peer: BgpPeerConfig): Promise<BgpPeerConfig> {
+export async function resolvePeerPassword(peer: BgpPeerConfig): Promise<BgpPeerConfig> {
   if (peer.password === null) return peer;
   const password = await resolveSecret(peer.password);
   if (BGP_PASSWORD.pattern.test(password.value)) return { ...peer, password };

@@ -12,7 +12,7 @@ export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): st
   const rival = findRival(bird, facts.units[BIRD_UNIT]?.active ?? false);
   if (rival !== undefined)
     return [
-      `${rival}, and a second routing configuration would reset its sessions. Set \`daemon: external\` under \`bgp\`, and make that daemon export the addresses of the interface ${director.bgp.leaseInterface} (see docs/scale-out.md).`,
+      `${rival}, and a second routing configuration would reset its sessions. Set \`daemon: external\` under \`bgp\`, and give that daemon the lines of \`lvsctl export bird\` or \`lvsctl export frr\`.`,
     ];
   const routed = director.bgp.routers.filter((router) => facts.network.ways[router]?.via !== null);
   return [
@@ -55,7 +55,7 @@ export function listBgpWarnings({ director }: DesiredHost, { routingDaemon, netw
     ),
     ...(birdConfig === undefined && !hasDaemon
       ? [
-          `no BGP daemon runs, so no router may learn the VIPs. Start a routing daemon that exports the addresses of the interface ${director.bgp.leaseInterface}, or set \`daemon: bird\`.`,
+          `no BGP daemon runs, so no router may learn the VIPs. Start a routing daemon that exports the addresses of the interface ${director.bgp.leaseInterface} (see \`lvsctl export bird\` and \`lvsctl export frr\`), or set \`daemon: bird\`.`,
         ]
       : []),
   ];

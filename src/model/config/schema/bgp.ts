@@ -112,7 +112,7 @@ const announcement = record('an announcement', {
   min_directors: defaulted(
     integer(1, 1_000),
     '1',
-    'The number of directors that the traffic needs. With fewer, `status` warns. `apply` withdraws or removes no director if fewer would remain.',
+    'The number of directors that the traffic needs. With fewer, `status` warns. `withdraw`, `maintain` and `apply` take out no director if fewer would remain.',
     'One director is enough to keep the VIPs reachable.',
     '2',
   ),
@@ -163,7 +163,7 @@ export const bgp = record('BGP settings', {
   daemon: defaulted(
     oneOf('bird', 'external'),
     'bird',
-    "With `bird`, lvsctl configures the distribution's BIRD 2. With `external`, your own routing daemon exports the addresses of the interface lvs0.",
+    "With `bird`, lvsctl configures the distribution's BIRD 2. With `external`, your own routing daemon exports the addresses of the interface lvs0; `lvsctl export bird` and `lvsctl export frr` print its lines.",
     'With its own BIRD configuration, lvsctl can verify the sessions and the routes.',
     'bird',
   ),

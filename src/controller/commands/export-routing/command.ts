@@ -1,0 +1,136 @@
+/** `lvsctl export bird` and `lvsctl export frr`: print the configuration of a routing daemon that lvsctl does not manage. */
+
+import { Command } from 'commander';
+import { parseAddress } from '../../../model/address.ts';
+import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
+import type { BgpConfig, BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
+import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import { renderBirdDirector, renderBirdRouter } from '../../convert/routing/bird-lines.ts';
+import { renderFrrDirector, renderFrrRouter } from '../../convert/routing/frr-lines.ts';
+import { selectDirectorRouting, selectRouterRouting } from '../../convert/routing/routing-subject.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput } from '../../output/output.ts';
+import { readTopology, type TopologyOptions } from '../context/load-topology.ts';
+import { resolvePeerPassword } from '../context/resolve-secrets.ts';
+import { collectRepeated } from '../context/shared-options.ts';
+import { type SessionOptions, withSessionOptions } from './session-options.ts';
+
+interface RoutingOptions extends TopologyOptions, SessionOptions {
+  readonly director?: string;
+  readonly router?: readonly string[];
+  readonly secrets?: boolean;
+}
+
+const DAEMONS = {
+  bird: { title: 'BIRD 2', renderDirector: renderBirdDirector, renderRouter: renderBirdRouter },
+  frr: { title: 'FRR', renderDirector: renderFrrDirector, renderRouter: renderFrrRouter },
+} as const;
+type Daemon = keyof typeof DAEMONS;
+
+function formatExamples(daemon: Daemon): string {
+  return `
+The sessions come from bgp.peers, or from --peer. Without any, the lines extend the sessions that you have already.
+
+Examples:
+  lvsctl export ${daemon} --director lb1
+  lvsctl export ${daemon} --director lb1 --asn 64513 --peer 192.0.2.1=64512
+  lvsctl export ${daemon} --router 192.0.2.1 --asn 64513 --peer 192.0.2.1=64512
+  lvsctl export ${daemon} --router edge1 --secrets      a router of bgp.peers, with its password`;
+}
+
+export function exportRoutingCommand(daemon: Daemon): Command {
+  return new Command(daemon)
+    .description(
+      `Prints the ${DAEMONS[daemon].title} configuration for a director with \`daemon: external\`, or for a router.`,
+    )
+    .argument('[topology]', 'topology file (same as -t)')
+    .option('--director <name>', 'print the lines for this director')
+    .option(
+      '--router <peer>',
+      'print the lines for the router with this name or address (repeat the option for its second address)',
+      collectRepeated,
+    )
+    .option('--asn <number>', 'with `daemon: external`: the AS number of the directors')
+    .option(
+      '--peer <address=asn>',
+      'with `daemon: external`: add a session with this router (may be repeated)',
+      collectRepeated,
+    )
+    .option('--secrets', 'include passwords, which are omitted by default (exit code 2)')
+    .addHelpText('after', formatExamples(daemon))
+    .action(async (topology: string | undefined, _options, command: Command) => {
+      const globals = command.optsWithGlobals<RoutingOptions>();
+      process.exitCode = await exportRouting(daemon, { ...globals, topology: topology ?? globals.topology });
+    });
+}
+
+async function exportRouting(daemon: Daemon, options: RoutingOptions): Promise<number> {
+  const output = createOutput(options);
+  const topology = await readTopology(options);
+  if (topology.bgp === undefined)
+    throw new Failure(EXIT.badInput, 'the topology has no `bgp` section', ['see: lvsctl explain bgp']);
+  const bgp = withSessionOptions(topology, topology.bgp, options);
+  const director = selectDirector(topology, bgp, options);
+  const selected = director
+    ? bgp.peers.filter((peer) => peer.directors.includes(director.name))
+    : selectPeers(bgp, options);
+  const peers = await Promise.all(selected.map((peer) => withPassword(peer, daemon, options)));
+  const config = { ...topology, bgp: { ...bgp, peers } };
+  const text = director
+    ? DAEMONS[daemon].renderDirector(selectDirectorRouting(config, director))
+    : DAEMONS[daemon].renderRouter(selectRouterRouting(config, peers));
+  const untold = selected.flatMap(({ name, password }) =>
+    password === null || options.secrets ? [] : [{ path: `bgp.peers.${name}.password`, why: 'add --secrets' }],
+  );
+  output.text(text.trimEnd());
+  output.document({ schema: 1, text, untold });
+  if (director && bgp.daemon === 'bird') output.note('set bgp.daemon to external before you use these lines');
+  if (peers.length === 0)
+    output.note('the lines have no session, so they only extend yours; for a new one, add --asn and --peer');
+  if (untold.length > 0)
+    output.note(['Not exported:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
+  return toExitCode([untold.length > 0 ? 'differences' : 'done']);
+}
+
+/** Returns undefined if the options select a router. */
+function selectDirector(config: Config, bgp: BgpConfig, options: RoutingOptions): DirectorConfig | undefined {
+  const announcers = config.directors.filter(({ name }) => listAnnouncementsOf(config, name).length > 0);
+  const choices = [
+    `for a director, use --director with one of: ${announcers.map(({ name }) => name).join(', ')}`,
+    describePeers(bgp),
+  ];
+  if ((options.director === undefined) === (options.router === undefined))
+    throw new Failure(EXIT.badInput, 'expected either --director or --router', choices);
+  const found = announcers.find(({ name }) => name === options.director);
+  if (found === undefined && options.director !== undefined)
+    throw new Failure(EXIT.badInput, `'${options.director}' is no director that announces a VIP`, choices);
+  return found;
+}
+
+function selectPeers(bgp: BgpConfig, { router = [] }: RoutingOptions): BgpPeerConfig[] {
+  const isNamed = ({ name, address }: BgpPeerConfig, text: string): boolean =>
+    name === text || address === parseAddress(text);
+  const unknown = router.filter((text) => !bgp.peers.some((peer) => isNamed(peer, text)));
+  if (unknown.length > 0)
+    throw new Failure(EXIT.badInput, `unknown router '${unknown.join("', '")}'`, [describePeers(bgp)]);
+  const peers = bgp.peers.filter((peer) => router.some((text) => isNamed(peer, text)));
+  if (new Set(peers.map(({ asn }) => asn)).size > 1)
+    throw new Failure(EXIT.badInput, `${router.join(' and ')} have different AS numbers, so they are not one router`, [
+      'export each router separately',
+    ]);
+  return peers;
+}
+
+function describePeers({ peers }: BgpConfig): string {
+  if (peers.length === 0) return 'for a router, use --router ADDRESS with --asn and --peer ADDRESS=ASN';
+  return `for a router, use --router with one of: ${peers.map(({ name }) => name).join(', ')}`;
+}
+
+async function withPassword(peer: BgpPeerConfig, daemon: Daemon, { secrets }: RoutingOptions): Promise<BgpPeerConfig> {
+  if (!secrets) return { ...peer, password: null };
+  const resolved = await resolvePeerPassword(peer);
+  if (daemon === 'frr' && resolved.password?.value.includes(' '))
+    throw new Failure(EXIT.badInput, `bgp.peers.${peer.name}.password: FRR cannot use a password with a space`);
+  return resolved;
+}

@@ -1,0 +1,77 @@
+/** Renders BIRD 2 configuration for a director with `daemon: external`, and for a router. */
+import { type Family, getFamily } from '../../../model/address.ts';
+import { BIRD_LEASE_PROTOCOL, LEASE_INTERFACE, listPrefixes, MED } from '../../../model/config/bgp.ts';
+import {
+  renderCommunity,
+  renderDirectorSession,
+  renderDirectProtocol,
+  renderSession,
+  SCAN_SECONDS,
+} from '../../../model/config/bird-statements.ts';
+import { type DirectorRouting, describeHashPolicy, type RouterRouting } from './routing-subject.ts';
+
+const BASICS_NOTE = '# Leave out those of the next lines that your configuration has already.';
+const BFD_PROTOCOL = 'protocol bfd {}';
+/** BIRD's default for direct routes. */
+const PREFERENCE = 240;
+const MAX_NAME_LENGTH = 64;
+
+export function renderBirdDirector(routing: DirectorRouting): string {
+  const { cluster, director, routerId, asn, families, sessions } = routing;
+  const usage = families.map((family) => `#   if lvs_is_vip${family}() then accept;`);
+  return [
+    `# BIRD 2 on director ${director} of cluster ${cluster}: exports the VIPs that the agent puts on ${LEASE_INTERFACE}.`,
+    BASICS_NOTE,
+    `router id ${routerId};`,
+    `protocol device { scan time ${SCAN_SECONDS}; }`,
+    ...(sessions.some(({ peer }) => peer.bfd !== null) ? [BFD_PROTOCOL] : []),
+    '',
+    '# Do not export these routes to the kernel.',
+    renderDirectProtocol(BIRD_LEASE_PROTOCOL, LEASE_INTERFACE, PREFERENCE),
+    ...families.map((family) => renderLeaseFilter(family, routing)),
+    '# For a session that you have already, add this at the start of its export filter:',
+    ...usage,
+    '',
+    ...sessions.map((session) => renderDirectorSession(session, asn ?? 0)),
+  ].join('\n');
+}
+
+function renderLeaseFilter(family: Family, { marked }: DirectorRouting): string {
+  const clauses = marked.flatMap(({ vips, med, communities }) => {
+    const prefixes = listPrefixes(vips, family);
+    const statements = [`bgp_med = ${med};`, ...communities.map(renderCommunity)];
+    return prefixes.length === 0 ? [] : [`  if net ~ [ ${prefixes.join(', ')} ] then { ${statements.join(' ')} }\n`];
+  });
+  return `function lvs_is_vip${family}() {
+  if proto != "${BIRD_LEASE_PROTOCOL}" then return false;
+  bgp_origin = ORIGIN_IGP;
+  bgp_med = ${MED.active};
+${clauses.join('')}  return true;
+}
+filter lvs_vips${family} { if lvs_is_vip${family}() then accept; reject; }
+`;
+}
+
+export function renderBirdRouter({ cluster, routerId, asn, families, vips, sessions }: RouterRouting): string {
+  return [
+    `# BIRD 2 on a router: accepts the VIPs of cluster ${cluster} from its directors, and uses all of them.`,
+    `# ${describeHashPolicy(families)}`,
+    `${BASICS_NOTE} Your kernel protocol needs "merge paths".`,
+    `router id ${routerId};`,
+    'protocol device {}',
+    ...(sessions.some(({ peer }) => peer.bfd !== null) ? [BFD_PROTOCOL] : []),
+    ...families.map((family) => `protocol kernel { ipv${family} { export where source = RTS_BGP; }; merge paths on; }`),
+    '',
+    ...sessions.map(({ director, peer, source }, index) => {
+      const family = getFamily(peer.address);
+      const prefixes = listPrefixes(vips, family);
+      const accepted = prefixes.length === 0 ? 'none' : `where net ~ [ ${prefixes.join(', ')} ]`;
+      const name = `lvs_${director}_${peer.name}`;
+      return renderSession(name.length <= MAX_NAME_LENGTH ? name : `lvs_session_${index + 1}`, peer, [
+        `local ${peer.address} as ${peer.asn};`,
+        `neighbor ${source.address} as ${asn};`,
+        `ipv${family} { import ${accepted}; export none; };`,
+      ]);
+    }),
+  ].join('\n');
+}
