@@ -11,6 +11,8 @@ const GAP = 2;
 const MARGIN = 2;
 const MIN_WIDE_COLUMN_WIDTH = 10;
 const MIN_JOINED_WIDTH = 4;
+/** The part of the width that a cell over several columns may take. It gives way to the last optional column. */
+const SPAN_SHARE = { usual: 0.6, least: 0.5 } as const;
 
 export interface GridOptions {
   readonly width: number;
@@ -72,9 +74,10 @@ function computeLayout(
   const heads = rows.flatMap(([first]) => (first !== undefined && first.span > 1 ? [first] : []));
   const getDropOrder = (columnIndex: number): number => columns[columnIndex]?.dropOrder ?? 0;
   let visible = columns.map((_column, columnIndex) => columnIndex);
+  let share: number = SPAN_SHARE.usual;
   for (;;) {
     const widths = [...natural];
-    widenForSpanningCells(heads, widths, visible, availableWidth);
+    widenForSpanningCells(heads, widths, visible, Math.floor(availableWidth * share));
     const hasExtra = visible.some((columnIndex) => columns[columnIndex]?.isExtra);
     const wide = hasExtra ? undefined : visible.find((columnIndex) => columns[columnIndex]?.isWide);
     const excess = sumWidths(widths, visible) - availableWidth;
@@ -84,7 +87,8 @@ function computeLayout(
       0,
     );
     if (sumWidths(widths, visible) <= availableWidth || getDropOrder(nextToDrop) === 0) return { visible, widths };
-    visible = visible.filter((columnIndex) => getDropOrder(columnIndex) !== getDropOrder(nextToDrop));
+    if (getDropOrder(nextToDrop) === 1 && share > SPAN_SHARE.least) share = SPAN_SHARE.least;
+    else visible = visible.filter((columnIndex) => getDropOrder(columnIndex) !== getDropOrder(nextToDrop));
   }
 }
 
@@ -104,17 +108,17 @@ function sumWidths(widths: readonly number[], visible: readonly number[]): numbe
   return visible.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, -GAP);
 }
 
-/** Widens the first column to fit cells that span several columns, up to 60 % of the available width. */
+/** Widens the first column to fit cells that span several columns. */
 function widenForSpanningCells(
   heads: readonly Cell[],
   widths: number[],
   visible: readonly number[],
-  availableWidth: number,
+  maxWidth: number,
 ): void {
   for (const { text, span } of heads) {
     const inside = visible.filter((columnIndex) => columnIndex > 0 && columnIndex < span);
     const beside = inside.reduce((sum, columnIndex) => sum + (widths[columnIndex] ?? 0) + GAP, 0);
-    widths[0] = Math.max(widths[0] ?? 0, Math.min(getTextWidth(text), Math.floor(availableWidth * 0.6)) - beside);
+    widths[0] = Math.max(widths[0] ?? 0, Math.min(getTextWidth(text), maxWidth) - beside);
   }
 }
 

@@ -6,7 +6,7 @@ import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, measureSegments, type Panel, renderSegments, type Segment } from '../layout/panel.ts';
 import { fitToWidth, getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
 import { buildAnnouncementLines, buildSessionLine } from '../screen/announcement-lines.ts';
-import { buildExternalVipLines, buildSyncLine } from '../screen/role-lines.ts';
+import { buildExternalVipLines, buildFittingSyncLine, buildSyncLine } from '../screen/role-lines.ts';
 import { getEmptyMessage, type ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
 import type { PanelContext } from './panel-context.ts';
@@ -47,7 +47,6 @@ export function buildVipPanel(context: PanelContext): Panel {
   const fits = (lines: readonly Segment[][]): boolean => lines.every((line) => measureSegments(line) <= area.width);
   const shown = ordered.slice(0, area.height);
   const detail = DETAILS.find((candidate) => fits(buildVipLines(shown, candidate, context))) ?? 'holder';
-  const sync = buildSyncLine(context);
   const selectAnnounced = (isServed: boolean): Segment[][] =>
     announced.flatMap((line) => (line.isServed === isServed ? [line.segments] : []));
   const all = [
@@ -64,7 +63,7 @@ export function buildVipPanel(context: PanelContext): Panel {
     ]),
     ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, 'no VRRP instances'), tone: 'dim' } as const]] : []),
     ...buildSessionLine(context, area.width),
-    ...(fits(sync) ? sync : buildSyncLine(context, { isShort: true })),
+    ...buildFittingSyncLine(context, area.width),
   ];
   return {
     title: 'VIPs',

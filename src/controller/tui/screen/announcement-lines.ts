@@ -57,8 +57,8 @@ interface Entry {
 
 /** Shortens a line in steps, so that a director with a problem is the last thing to go. */
 function fitLine(title: Segment, entries: readonly Entry[], width: number, { symbols }: ViewContext): Segment[] {
-  const render = ({ director, label }: Entry, hasWord: boolean): Segment => ({
-    text: `${director} ${hasWord ? formatLabel(label, symbols) : symbols[label.mark]}`,
+  const render = ({ director, label }: Entry, text = formatLabel(label, symbols)): Segment => ({
+    text: `${director} ${text}`,
     tone: label.tone,
   });
   const isWell = ({ label }: Entry): boolean => label.mark === 'master';
@@ -66,10 +66,11 @@ function fitLine(title: Segment, entries: readonly Entry[], width: number, { sym
     text: `${entries.filter(isWell).length}/${entries.length} ${symbols.master}`,
     tone: 'plain',
   };
-  const shortest = [title, count, ...entries.filter((entry) => !isWell(entry)).map((entry) => render(entry, true))];
+  const shortest = [title, count, ...entries.filter((entry) => !isWell(entry)).map((entry) => render(entry))];
   const forms = [
-    [title, ...entries.map((entry) => render(entry, true))],
-    [title, ...entries.map((entry) => render(entry, isWell(entry)))],
-  ];
+    entries.map((entry) => render(entry)),
+    entries.map((entry) => render(entry, isWell(entry) ? entry.label.word : undefined)),
+    entries.map((entry) => render(entry, isWell(entry) ? entry.label.word : symbols[entry.label.mark])),
+  ].map((form) => [title, ...form]);
   return forms.find((form) => measureSegments(form) <= width) ?? shortest;
 }

@@ -2,7 +2,7 @@
 
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
-import { limitLines, type Segment } from '../layout/panel.ts';
+import { limitLines, measureSegments, type Segment } from '../layout/panel.ts';
 import { getTextWidth, truncate } from '../layout/text-width.ts';
 import type { ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
@@ -19,7 +19,7 @@ export function buildRoleLines(context: ViewContext, width: number, maxLines: nu
       'announcements (press 9)',
     ),
     ...limit(buildExternalVipLines(context), 'external VIPs'),
-    ...buildSyncLine(context),
+    ...buildFittingSyncLine(context, width),
   ];
 }
 
@@ -87,6 +87,11 @@ export function buildSyncLine(
     };
   });
   return [[{ text: 'sync', tone: 'plain' }, { text: isShort ? '' : interfaces, tone: 'plain' }, ...segments]];
+}
+
+export function buildFittingSyncLine(context: ViewContext, width: number): Segment[][] {
+  const full = buildSyncLine(context);
+  return full.every((line) => measureSegments(line) <= width) ? full : buildSyncLine(context, { isShort: true });
 }
 
 function formatSyncState({ sends, hears }: { readonly sends: boolean; readonly hears: boolean }): string {

@@ -2,10 +2,13 @@
  * View 5 of `lvsctl top`: the clients, sorted by their number of connections. The data is fetched only while the view
  * is open, because collecting the data is expensive for a director.
  */
+
 import { formatEndpoint } from '../../../model/address.ts';
 import { collectBlocks, findCoveringBlock } from '../../../model/status/blocks.ts';
 import type { ConnectionGroup } from '../../../model/status/connection-report.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
+import { hasAnnouncements } from '../data/announcement-rows.ts';
+import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import { describeOverride, listOverrideSources, listOverrides, type Override } from '../data/overrides.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { formatCount } from '../layout/value-format.ts';
@@ -57,10 +60,11 @@ function formatBlock(block: Override | undefined): string {
   return block.leftMs === null ? 'yes' : `for ${formatAge(block.leftMs)}`;
 }
 
-function buildRows({ connections, cluster: { directors }, perspective, scope }: ViewContext): Row[] {
+function buildRows({ connections, cluster, perspective, scope }: ViewContext): Row[] {
+  const { directors } = cluster;
   const only = directors[perspective]?.name;
   const addresses = scope === null ? null : findEndpoints(scope, directors);
-  return [...(connections?.reports ?? [])]
+  const rows = [...(connections?.reports ?? [])]
     .filter(([director]) => only === undefined || only === director)
     .flatMap(([director, { groups }]) =>
       groups.map((group) => {
@@ -69,6 +73,18 @@ function buildRows({ connections, cluster: { directors }, perspective, scope }: 
       }),
     )
     .filter(({ realserver, listener }) => addresses === null || addresses.has(realserver) || addresses.has(listener));
+  const isShared = hasAnnouncements(cluster) && directors.some(({ state }) => state?.sync?.hears);
+  return isShared && perspective === SERVING_DIRECTOR ? withoutCopies(rows) : rows;
+}
+
+/** Every director has a copy of every connection, so the largest group stands for all. */
+function withoutCopies(rows: readonly Row[]): Row[] {
+  const largest = new Map<string, Row>();
+  for (const row of rows) {
+    const key = row.key.slice(row.director.length);
+    if (row.connections > (largest.get(key)?.connections ?? 0)) largest.set(key, { ...row, key });
+  }
+  return [...largest.values()];
 }
 
 /** Returns the `address:port` endpoints of the realserver or service with this name. */

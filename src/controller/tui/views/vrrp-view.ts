@@ -2,9 +2,11 @@
  * View 4 of `lvsctl top`: every VRRP instance on every director, with its state, the cause of that state, and its
  * advertisement counters.
  */
+
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
 import { describePriorityAdjustments } from '../../../model/status/vrrp-tracker-status.ts';
+import { hasAnnouncements } from '../data/announcement-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
 import { type Cell, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -22,6 +24,8 @@ interface Row {
 export const vrrpView: TopView = {
   name: 'vrrp',
   description: 'VRRP instances: state and cause, priority, advertisements, timer lag, last transitions',
+  isListed: (cluster) =>
+    !hasAnnouncements(cluster) || cluster.directors.some(({ state }) => state?.vrrp.instances.length),
   list: (context, settings) => createListing(buildTable(context), settings),
   describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);

@@ -63,3 +63,33 @@ it('has a view of its own, which only a cluster with announcements lists', () =>
   expect(screen).toContain('router (10.0.0.254): Established; BFD up; exports 10.9.0.1');
   expect(render(createCluster(ONE_SERVICE))).not.toContain('9 bgp');
 });
+
+it('shows the shares, the connections and the names of the views on 80 columns', () => {
+  const cluster = buildCluster(BUSY);
+  for (const { state } of cluster.directors) state.ipvs.services[0].flags = ['mh-fallback', 'mh-port'];
+  const screen = renderText(pressKeys(cluster), 80, 24);
+  expect(screen).toMatch(/2 rates.*9 bgp.*ActiveConn.*10.9.0.1 {2}lb1 10% {2}lb2 30% {2}lb3 60%/s);
+});
+
+it('lists the synced connections of a client once', () => {
+  const group = {
+    protocol: 'tcp',
+    client: '203.0.113.7',
+    listener: '10.9.0.1:80',
+    realserver: '10.0.0.21:80',
+    states: {},
+  };
+  const report = (connections) => ({
+    read: connections,
+    isWhole: true,
+    states: {},
+    groups: [{ ...group, connections }],
+  });
+  const reports = new Map([298, 300, 300].map((count, index) => [`lb${index + 1}`, report(count)]));
+  const screen = renderText(
+    { ...pressKeys(buildCluster(BUSY), '5'), connections: { reports, errors: new Map() } },
+    120,
+    40,
+  );
+  expect(screen.match(/.*203.0.113.7.*/g)).toEqual([expect.stringContaining(' 300 ')]);
+});
