@@ -18,7 +18,6 @@ const MAX_NAME_LENGTH = 64;
 
 export function renderBirdDirector(routing: DirectorRouting): string {
   const { cluster, director, routerId, asn, families, sessions } = routing;
-  const usage = families.map((family) => `#   if lvs_is_vip${family}() then accept;`);
   return [
     `# BIRD 2 on director ${director} of cluster ${cluster}: exports the VIPs that the agent puts on ${LEASE_INTERFACE}.`,
     BASICS_NOTE,
@@ -28,10 +27,8 @@ export function renderBirdDirector(routing: DirectorRouting): string {
     '',
     '# Do not export these routes to the kernel.',
     renderDirectProtocol(BIRD_LEASE_PROTOCOL, LEASE_INTERFACE, PREFERENCE),
+    '# For a session that you have already, copy the "if" statement to the start of its export filter.',
     ...families.map((family) => renderLeaseFilter(family, routing)),
-    '# For a session that you have already, add this at the start of its export filter:',
-    ...usage,
-    '',
     ...sessions.map((session) => renderDirectorSession(session, asn ?? 0)),
   ].join('\n');
 }
@@ -40,15 +37,16 @@ function renderLeaseFilter(family: Family, { marked }: DirectorRouting): string 
   const clauses = marked.flatMap(({ vips, med, communities }) => {
     const prefixes = listPrefixes(vips, family);
     const statements = [`bgp_med = ${med};`, ...communities.map(renderCommunity)];
-    return prefixes.length === 0 ? [] : [`  if net ~ [ ${prefixes.join(', ')} ] then { ${statements.join(' ')} }\n`];
+    return prefixes.length === 0 ? [] : [`    if net ~ [ ${prefixes.join(', ')} ] then { ${statements.join(' ')} }\n`];
   });
-  return `function lvs_is_vip${family}() {
-  if proto != "${BIRD_LEASE_PROTOCOL}" then return false;
-  bgp_origin = ORIGIN_IGP;
-  bgp_med = ${MED.active};
-${clauses.join('')}  return true;
+  return `filter lvs_vips${family} {
+  if proto = "${BIRD_LEASE_PROTOCOL}" then {
+    bgp_origin = ORIGIN_IGP;
+    bgp_med = ${MED.active};
+${clauses.join('')}    accept;
+  }
+  reject;
 }
-filter lvs_vips${family} { if lvs_is_vip${family}() then accept; reject; }
 `;
 }
 
