@@ -77,6 +77,7 @@ async function showPowerOff(lab: Lab): Promise<void> {
     await waitForNextHops(lab, ['lb2', 'lb3']);
     goneMs = Date.now();
     console.log('BFD has noticed the crash, and the router uses only lb2 and lb3.');
+    console.log('Until then, a third of the requests had to wait for TCP to send a packet again.');
   });
   check(
     failures.every(({ startedMs }) => startedMs <= goneMs),

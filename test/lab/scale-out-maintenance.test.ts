@@ -23,13 +23,17 @@ async function expectExit(code, pattern, args, edit) {
   expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(pattern)]);
 }
 
-/** Runs `work` under load, with 300 idle connections that were opened before a drain changed the choice of mh. */
+/**
+ * Runs `work` under load, with 300 idle connections and 20 downloads. Half of the connections are older than a drain,
+ * so that mh alone saves neither a director that lacks the entries nor one that lacks the drain.
+ */
 async function withoutLoss(work, edit = needsTwo) {
-  const countLost = await openConnections(lab(), 300, 0);
+  const countOlder = await openConnections(lab(), 150, 0);
   requireSuccess(await run(['drain', 'web2'], edit));
+  const countNewer = await openConnections(lab(), 150, 20);
   await withoutFailedRequests(lab(), [URL], work);
-  const lost = await countLost();
-  console.log(`${lost} of 300 idle connections lost`);
+  const lost = (await countOlder()) + (await countNewer());
+  console.log(`${lost} of 300 idle connections and 20 downloads lost`);
   expect(lost).toBe(0);
   requireSuccess(await run(['undrain', 'web2'], edit));
 }
@@ -42,6 +46,7 @@ it('grows from two directors to three, also if the new one is listed first', asy
   expect(await readNextHops(lab())).toEqual(['lb2', 'lb3']);
   await withoutLoss(
     async () => {
+      await expectExit(3, /apply the topology to lb2, lb3 first/, ['apply', '--yes', '--limit', 'lb1']);
       requireSuccess(await run(['apply', '--yes']));
       expect(await readNextHops(lab())).toEqual(DIRECTORS);
     },

@@ -84,9 +84,11 @@ export async function withdrawDirector(options: WithdrawalOptions): Promise<With
 function findRemainingRoute({ director, bgp }: AgentState): string | null {
   if (bgp?.withdrawal === undefined) throw new HostError(director, 'someone has removed the withdrawal');
   if (bgp.withdrawal.writeError !== null)
-    throw new HostError(director, `the withdrawal would not survive a reboot: ${bgp.withdrawal.writeError}`, [
-      'make /var/lib/lvs-agent writable; the agent then saves the withdrawal by itself',
-    ]);
+    throw new HostError(
+      director,
+      `it is withdrawn, but that would not survive a reboot: ${bgp.withdrawal.writeError}`,
+      ['make /var/lib/lvs-agent writable; the agent then saves the withdrawal by itself'],
+    );
   const failed = bgp.announcements.find(({ state }) => state !== 'withdrawn');
   if (failed !== undefined) return `the agent cannot remove the routes of ${failed.name} (${failed.reason})`;
   const [vip] = listExportedVips(bgp.sessions);

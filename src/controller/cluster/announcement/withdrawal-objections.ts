@@ -1,21 +1,31 @@
 /** Decides whether the other directors can carry the announcements of one that leaves. Does no I/O. */
+
 import { getFamily } from '../../../model/address.ts';
+import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import type { AnnouncementConfig, BgpConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { collectAnnouncedVips, formatTooFewDirectors } from '../../../model/status/announcements.ts';
+import { collectAnnouncedVips, formatTooFewDirectors, listLeasedVips } from '../../../model/status/announcements.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { concernsAnnouncement } from '../verify/state-finding.ts';
 
-/** Returns the configuration as it would be if the director announced nothing. */
-export function withoutAnnouncer(config: Config, director: string): Config {
-  if (config.bgp === undefined) return config;
-  const announcements = config.bgp.announcements.map((own) => ({
+/** Lists the reasons against the withdrawal of a director that stays in the topology. */
+export function findTemporaryWithdrawalObjections(
+  { bgp }: Config,
+  leaving: AgentState,
+  views: readonly DirectorView[],
+  findings?: readonly VerificationFinding[],
+): string[] {
+  const listed = new Set<string>(listAnnouncedVips({ bgp }));
+  const unlisted = listLeasedVips(leaving).find((vip) => !listed.has(vip));
+  if (unlisted !== undefined) return [`it announces ${unlisted}, which this topology does not; run lvsctl apply first`];
+  if (bgp === undefined) return [];
+  const announcements = bgp.announcements.map((own) => ({
     ...own,
-    directors: own.directors.filter((name) => name !== director),
+    directors: own.directors.filter((name) => name !== leaving.director),
   }));
-  return { ...config, bgp: { ...config.bgp, announcements } };
+  return findWithdrawalObjections({ bgp: { ...bgp, announcements } }, leaving, views, findings);
 }
 
 /**
@@ -24,7 +34,7 @@ export function withoutAnnouncer(config: Config, director: string): Config {
  * @param findings - the result of a cluster verification, if one has run
  */
 export function findWithdrawalObjections(
-  { bgp }: Config,
+  { bgp }: Pick<Config, 'bgp'>,
   leaving: AgentState,
   views: readonly DirectorView[],
   findings: readonly VerificationFinding[] = [],

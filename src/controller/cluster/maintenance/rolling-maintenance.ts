@@ -283,6 +283,7 @@ async function returnToService(
       return result('unhealthy', { ...createHostFailure(name, problem.why), hints: [...problem.hints] });
     for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
       run.reporter.line(note);
+    if (!host.isDirector) return result('done', null);
     const { doing, warn } = run.reporter;
     const why = await announceAfterMaintenance({
       ...run,

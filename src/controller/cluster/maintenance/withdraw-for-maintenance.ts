@@ -6,12 +6,12 @@ import type { WithdrawalState } from '../../../model/status/bgp-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { awaitAnnouncement } from '../announcement/await-announcement.ts';
 import { DEFAULT_WITHDRAWAL_TIMEOUT_MS, withdrawDirector } from '../announcement/withdraw-director.ts';
-import { findWithdrawalObjections, withoutAnnouncer } from '../announcement/withdrawal-objections.ts';
+import { findTemporaryWithdrawalObjections } from '../announcement/withdrawal-objections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance-drains.ts';
 import { HostError } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
-import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
+import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
 import type { HostProblem, MaintenanceVerifier } from './maintenance-verifier.ts';
 
 export interface AnnouncerMaintenance {
@@ -47,18 +47,18 @@ export function findMaintenanceObjections(
 ): string[] {
   const own = states.find((state) => state.director === director);
   const views = states.map((state) => ({ director: state.director, state, silence: null }));
-  const objections = own ? findWithdrawalObjections(withoutAnnouncer(config, director), own, views, findings) : [];
+  const objections = own ? findTemporaryWithdrawalObjections(config, own, views, findings) : [];
   return objections.map((objection) => `cannot withdraw ${director}: ${objection}`);
 }
 
 /** @returns why the other directors cannot take the announced traffic of this one, or null */
 export async function checkWithdrawal(
-  { config, connections, director, time }: AnnouncerMaintenance,
+  options: AnnouncerMaintenance,
   verifier: MaintenanceVerifier,
 ): Promise<HostProblem | null> {
-  if (listAnnouncementsOf(config, director).length === 0) return null;
-  const findings = await verifier.listFindings();
-  const objections = findMaintenanceObjections(config, await fetchAllStates(connections, time), director, findings);
+  const { config, director } = options;
+  const findings = listAnnouncementsOf(config, director).length === 0 ? [] : await verifier.listFindings();
+  const objections = findMaintenanceObjections(config, await fetchNamedStates(options), director, findings);
   return objections.length === 0 ? null : { why: objections.join('; '), hints: ['lvsctl status shows the directors'] };
 }
 
@@ -92,9 +92,9 @@ export async function withdrawForMaintenance(
 
 /** @returns why the director does not announce after its maintenance, or null */
 export async function announceAfterMaintenance(options: AnnouncerMaintenance): Promise<string | null> {
-  const { config, director, warn } = options;
-  if (listAnnouncementsOf(config, director).length === 0) return null;
+  const { director, warn } = options;
   const { agent, state } = await readDirector(options);
+  if (state.bgp === undefined) return null;
   if (findMaintenanceWithdrawals([state]).length > 0) await agent.post('/v1/announce', {});
   const problem = await awaitAnnouncement({ ...options, agent, doing: (what) => options.doing(director, what) });
   if (!problem?.isWithdrawn) return problem?.why ?? null;
@@ -102,11 +102,17 @@ export async function announceAfterMaintenance(options: AnnouncerMaintenance): P
   return null;
 }
 
+/** An agent keeps its old name until a rename in the topology is applied. */
+async function fetchNamedStates({ connections, time }: AnnouncerMaintenance): Promise<AgentState[]> {
+  return (await fetchAllViews(connections, time)).flatMap(({ director, state }) =>
+    state ? { ...state, director } : [],
+  );
+}
+
 async function readDirector(options: AnnouncerMaintenance): Promise<{ agent: DirectorAgent; state: AgentState }> {
-  const { connections, director, time } = options;
-  const state = (await fetchAllStates(connections, time)).find((own) => own.director === director);
+  const { connections, director } = options;
+  const state = (await fetchNamedStates(options)).find((own) => own.director === director);
   const agent = connections.agents().get(director);
-  if (state === undefined || agent === undefined)
-    throw new HostError(director, 'its agent runs under another name', ['run lvsctl apply']);
+  if (state === undefined || agent === undefined) throw new HostError(director, 'the connection was lost');
   return { agent, state };
 }

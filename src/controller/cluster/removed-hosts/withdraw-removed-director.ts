@@ -35,7 +35,7 @@ async function verifyRunning(run: Run, host: HostRun, access: ClusterAccess): Pr
   return (await verifyCluster({ ...access, config: running.config, connections }, { isAwaited: () => false })).findings;
 }
 
-/** An agent that cannot be withdrawn removes its routes 3 s before it stops. */
+/** An agent of release 0.15.0 cannot be withdrawn. It removes its routes 3 s before it stops. */
 export async function withdrawRemovedDirector(run: Run, host: HostRun, access: ClusterAccess): Promise<boolean> {
   const [name, own] = [host.target.wanted.host, host.facts.agent?.state];
   if (!own?.bgp?.announcements.length || !hasCapability(own, 'withdrawal')) return true;
@@ -52,7 +52,9 @@ export async function withdrawRemovedDirector(run: Run, host: HostRun, access: C
       stopping: run.stopping,
       time: access.time ?? SYSTEM_POLL_CLOCK,
     });
-    return problem === null || (problem.outcome !== 'interrupted' && refuse(run, host, problem.why, problem.hints));
+    if (problem === null || problem.outcome === 'interrupted') return problem === null;
+    const next = problem.outcome === 'timeout' ? [`${name} stays withdrawn; afterwards, run lvsctl apply again`] : [];
+    return refuse(run, host, problem.why, [...problem.hints, ...next]);
   } catch (error) {
     return failHost(run, host, toHostFailure(name, error));
   }

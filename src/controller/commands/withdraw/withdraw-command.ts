@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { DEFAULT_WITHDRAWAL_TIMEOUT_MS, withdrawDirector } from '../../cluster/announcement/withdraw-director.ts';
-import { findWithdrawalObjections, withoutAnnouncer } from '../../cluster/announcement/withdrawal-objections.ts';
+import { findTemporaryWithdrawalObjections } from '../../cluster/announcement/withdrawal-objections.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { readDirectors, verifyCluster, verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
@@ -101,7 +101,7 @@ async function requireSuccessors({ access, state, doing, stopping }: AnnouncerSe
   const { findings, views } = await verifyCluster(access, { isAwaited: () => false });
   if (stopping()) throw new Failure(EXIT.interrupted, 'interrupted: nothing was changed');
   const own = views.find((view) => view.director === director)?.state ?? state;
-  const objections = findWithdrawalObjections(withoutAnnouncer(access.config, director), own, views, findings);
+  const objections = findTemporaryWithdrawalObjections(access.config, own, views, findings);
   if (objections.length > 0)
     throw new Failure(EXIT.policy, `cannot withdraw ${director}: ${objections.join('; ')}`, [
       'lvsctl status shows the other directors; to withdraw anyway, add --force',

@@ -1,8 +1,5 @@
 import { expect, it } from 'vitest';
-import {
-  findWithdrawalObjections,
-  withoutAnnouncer,
-} from '../../../../src/controller/cluster/announcement/withdrawal-objections.ts';
+import { findTemporaryWithdrawalObjections } from '../../../../src/controller/cluster/announcement/withdrawal-objections.ts';
 import { BIRD, buildConfig, buildState, buildViews, DOWN, VIP, WITHDRAWN } from './announcer-fixture.ts';
 
 const WAITING = { own: { state: 'waiting' }, session: { exported: [] } };
@@ -18,7 +15,7 @@ const fault = (director, realserver = 'web1') => ({
 
 function objectToLb1(changes, findings, config = buildConfig(BIRD, ', min_directors: 2')) {
   const views = buildViews(...changes);
-  return findWithdrawalObjections(withoutAnnouncer(config, 'lb1'), views[0].state, views, findings).join();
+  return findTemporaryWithdrawalObjections(config, views[0].state, views, findings).join();
 }
 
 it.each([
@@ -48,4 +45,11 @@ it('keeps the last route of a router, unless that router has only this director'
     `the router second (10.0.0.253) learns ${VIP} from no other director`,
   );
   expect(objectToLb1([own, {}, {}], [], withSecond(', directors: [lb1]'))).toBe('');
+});
+
+it('does not judge a VIP that the topology lacks', () => {
+  expect(objectToLb1([{ own: { vips: [VIP, '10.9.0.2'] } }, {}, {}])).toMatch(
+    /announces 10.9.0.2, which this topology/,
+  );
+  expect(objectToLb1([{}, {}, {}], [], {})).toMatch(/announces 10.9.0.1/);
 });
