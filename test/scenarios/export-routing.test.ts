@@ -32,7 +32,7 @@ it.each(
     [daemon, 'bird.yaml --director lb1 --secrets'],
     [daemon, 'bird.yaml --router router --router fd77:1::254 --secrets'],
     [daemon, 'own.yaml --director lb1'],
-    [daemon, 'own.yaml --director lb1 --asn 4200000000 --peer fd77:1::254=1'],
+    [daemon, 'own.yaml --director lb1 --asn 4200000000 --peer fd77:1::254=1 --peer 10.77.1.254=1'],
   ]),
 )('%s accepts the lines of %s', async (daemon, args) => {
   const { exitCode, stdout } = await lvsctl('export', daemon, ...args.split(' '));
@@ -45,6 +45,7 @@ it.each(
 it.each([
   ['bird.yaml --director lb1', 2, /bgp.peers.router.password: add --secrets/],
   ['space.yaml --director lb1 --secrets', 5, /FRR cannot use a password with a space/],
+  ['own.yaml --director lb1 --asn 1 --peer 10.77.1.254=2', 2, /none of these sessions carries fd77:9::100/],
   ['bird.yaml', 5, /either --director or --router.*lb1, lb2, lb3.*router, six/s],
   ['bird.yaml --router edge', 5, /unknown router 'edge'/],
   ['bird.yaml --director lb1 --asn 1', 5, /only for `daemon: external`/],

@@ -1,6 +1,6 @@
 /**
- * Names the request fields that older agents do not understand. lvsctl sends such a field only to an agent that lists
- * its name in its state.
+ * Names the routes and request fields that older agents do not understand. lvsctl uses one only with an agent that
+ * lists its name in its state.
  */
 import type { AgentState } from './agent-state.ts';
 

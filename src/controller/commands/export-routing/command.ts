@@ -1,7 +1,7 @@
 /** `lvsctl export bird` and `lvsctl export frr`: print the configuration of a routing daemon that lvsctl does not manage. */
 
 import { Command } from 'commander';
-import { parseAddress } from '../../../model/address.ts';
+import { getFamily, parseAddress } from '../../../model/address.ts';
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { BgpConfig, BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
@@ -83,6 +83,7 @@ async function exportRouting(daemon: Daemon, options: RoutingOptions): Promise<n
   const untold = selected.flatMap(({ name, password }) =>
     password === null || options.secrets ? [] : [{ path: `bgp.peers.${name}.password`, why: 'add --secrets' }],
   );
+  if (director) untold.push(...findVipsWithoutSession(config, director.name, peers));
   output.text(text.trimEnd());
   output.document({ schema: 1, text, untold });
   if (director && bgp.daemon === 'bird') output.note('set bgp.daemon to external before you use these lines');
@@ -91,6 +92,22 @@ async function exportRouting(daemon: Daemon, options: RoutingOptions): Promise<n
   if (untold.length > 0)
     output.note(['Not exported:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
   return toExitCode([untold.length > 0 ? 'differences' : 'done']);
+}
+
+/** A session carries only the VIPs of its own address family. */
+function findVipsWithoutSession(
+  config: Config,
+  director: string,
+  peers: readonly BgpPeerConfig[],
+): { path: string; why: string }[] {
+  if (peers.length === 0) return [];
+  const families = new Set(peers.map(({ address }) => getFamily(address)));
+  return listAnnouncementsOf(config, director).flatMap(({ name, vips }) => {
+    const vip = vips.find((own) => !families.has(getFamily(own)));
+    if (vip === undefined) return [];
+    const why = `none of these sessions carries ${vip}; add a --peer with an IPv${getFamily(vip)} address`;
+    return [{ path: `bgp.announce.${name}.vips`, why }];
+  });
 }
 
 /** Returns undefined if the options select a router. */
