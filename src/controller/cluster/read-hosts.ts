@@ -1,10 +1,13 @@
 /** Connects to the hosts that a command works on, and reads their current state (called "facts", as in Ansible). */
+
 import type { DesiredHost } from '../host/desired/desired-host.ts';
+import type { Digest } from '../host/desired/managed-file.ts';
 import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
 import { buildHostQuery } from '../host/operations/required-host-facts.ts';
 import { extractErrorCause } from '../transport/shell/error-cause.ts';
 import type { ScriptResult, Step } from '../transport/shell/script-step-types.ts';
 import type { Connect, Connection, HostConnection } from '../transport/ssh/connection.ts';
+import { type DirectorRecords, prepareRecordsRead } from './history/director-records.ts';
 import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
 
 export interface Target {
@@ -20,6 +23,8 @@ export type HostSnapshot =
       readonly facts: HostFacts;
       /** When the query was sent and when the response arrived, in epoch ms by the local clock. */
       readonly queriedMs?: { readonly from: number; readonly until: number };
+      /** A director's records, if they were read together with these facts. */
+      readonly records?: DirectorRecords;
     }
   | { readonly target: Target; readonly failure: HostFailure };
 
@@ -31,6 +36,8 @@ export interface ReadOptions {
    * no upload, so the checks that prepare an upload are skipped there.
    */
   readonly release: Promise<string | null>;
+  /** If set, the directors' records are read in the same round trip, and checked with this digest. */
+  readonly recordsDigest?: Digest | undefined;
 }
 
 /**
@@ -41,14 +48,22 @@ export async function readHosts(targets: readonly Target[], options: ReadOptions
   return Promise.all(targets.map((target) => readHost(target, options)));
 }
 
-async function readHost(target: Target, { connect, signal, release }: ReadOptions): Promise<HostSnapshot> {
+async function readHost(
+  target: Target,
+  { connect, signal, release, recordsDigest }: ReadOptions,
+): Promise<HostSnapshot> {
   let connection: Connection | undefined;
   try {
     connection = await connect(target.connection, signal ? { signal } : {});
     const steps = buildReadSteps(target.wanted, await release);
+    const { host, director } = target.wanted;
+    const recordsRead = director && recordsDigest && prepareRecordsRead(host, connection, recordsDigest);
     const from = Date.now();
-    const facts = parseHostFacts(target, await connection.runScript(steps, signal ? { signal } : {}));
-    return { target, connection, facts, queriedMs: { from, until: Date.now() } };
+    const result = await connection.runScript([...steps, ...(recordsRead?.steps ?? [])], signal ? { signal } : {});
+    const queriedMs = { from, until: Date.now() };
+    const facts = parseHostFacts(target, result);
+    const records = recordsRead?.parse(result.steps.slice(steps.length).map(({ stdout }) => stdout));
+    return { target, connection, facts, queriedMs, ...(records && { records }) };
   } catch (error) {
     await connection?.close().catch(() => undefined);
     return { target, failure: toHostFailure(target.wanted.host, error) };

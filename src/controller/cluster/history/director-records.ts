@@ -45,23 +45,40 @@ export interface DirectorRecords<Entry extends HistoryHeader = HistoryHeader> {
 }
 
 /**
+ * Returns the steps that read the configuration and the first line of each history file, and the parser of their
+ * outputs, so that other steps can share the round trip.
+ */
+export function prepareRecordsRead(
+  director: string,
+  connection: Connection,
+  digest: Digest,
+): { readonly steps: readonly Step[]; parse(outputs: readonly string[]): DirectorRecords } {
+  const { step, parse } = prepareConfigRead(connection);
+  return {
+    steps: [
+      step,
+      { name: 'history', text: `head -v -n 1 ${HISTORY_FOLDER}/*.yaml 2>/dev/null\n:` },
+      { name: 'change log', text: CONFIG_LOG_SCRIPT },
+    ],
+    parse([printed = '', heads = '', log = '']) {
+      const file = parse(printed);
+      const running = toRunningConfig(file, log, digest);
+      const parsed = Object.entries(fileContentsFact.parse(heads)).map(([entryPath, head]) => {
+        const name = entryPath.slice(HISTORY_FOLDER.length + 1);
+        return { name, entry: parseEntryHeader(name, head) };
+      });
+      return { director, running, hasUnreadableConfig: running === null && file.exists, ...splitEntries(parsed) };
+    },
+  };
+}
+
+/**
  * Reads the configuration and the first line of each history file, in one round trip.
  * @throws if the connection fails
  */
 export async function readRecords(director: string, connection: Connection, digest: Digest): Promise<DirectorRecords> {
-  const { step, parse } = prepareConfigRead(connection);
-  const [printed = '', heads = '', log = ''] = await runScript(director, connection, [
-    step,
-    { name: 'history', text: `head -v -n 1 ${HISTORY_FOLDER}/*.yaml 2>/dev/null\n:` },
-    { name: 'change log', text: CONFIG_LOG_SCRIPT },
-  ]);
-  const file = parse(printed);
-  const running = toRunningConfig(file, log, digest);
-  const parsed = Object.entries(fileContentsFact.parse(heads)).map(([entryPath, head]) => {
-    const name = entryPath.slice(HISTORY_FOLDER.length + 1);
-    return { name, entry: parseEntryHeader(name, head) };
-  });
-  return { director, running, hasUnreadableConfig: running === null && file.exists, ...splitEntries(parsed) };
+  const { steps, parse } = prepareRecordsRead(director, connection, digest);
+  return parse(await runScript(director, connection, steps));
 }
 
 /**

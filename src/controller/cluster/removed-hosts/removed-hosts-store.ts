@@ -25,7 +25,8 @@ export async function readFormerConfigs(
     if (!('facts' in reading) || reading.target.wanted.director === null) return [];
     const { directorOf, agent } = reading.facts;
     if (directorOf === null || agent?.state?.config.hash === configHash) return [];
-    return (await readRecords(reading.target.wanted.host, reading.connection, digest)).running?.config ?? [];
+    const records = reading.records ?? (await readRecords(reading.target.wanted.host, reading.connection, digest));
+    return records.running?.config ?? [];
   });
   return (await Promise.all(configs)).flat();
 }

@@ -119,7 +119,11 @@ export async function applyCluster(
 ): Promise<number> {
   const lockWaitMs = parseLockWait(options);
   if (options.listHosts) return listHosts(cluster, output);
-  const snapshot = await readCluster(cluster, { service: options.service, nowSeconds: saved?.nowSeconds });
+  const snapshot = await readCluster(cluster, {
+    service: options.service,
+    nowSeconds: saved?.nowSeconds,
+    readsRecords: true,
+  });
   try {
     const plans = planHosts(snapshot.hostSnapshots, snapshot.shared);
     if (saved !== null) requireCurrentPlan(saved, plans, snapshot.shared.configHash);

@@ -175,6 +175,8 @@ export interface ReadClusterOptions {
    * generation (version number) if a director cannot report the generation that it runs.
    */
   readonly nowSeconds?: number | undefined;
+  /** Whether to read the directors' running configuration and history too. */
+  readonly readsRecords?: boolean;
 }
 
 /**
@@ -190,12 +192,16 @@ export async function readCluster(
   const localRelease = hashing.then(([x64, arm64]) => (process.arch === 'arm64' ? arm64 : x64));
   const release = localRelease.then((built) => ('hash' in built ? built.hash : null));
   release.catch(() => undefined);
-  const readings = await readHosts(targets, { connect, release });
+  expectConfig(config);
+  const readings = await readHosts(targets, {
+    connect: (host, connectOptions) => connect(host, { ...connectOptions, checksOwner: true }),
+    release,
+    recordsDigest: options.readsRecords ? sha256Hex : undefined,
+  });
   try {
     requireOwnDirectors(readings, expectedOwner);
     const [x64, arm64] = await hashing;
     const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
-    expectConfig(config);
     const running = await readFormerConfigs(readings, sha256Hex(serializeConfigForHash(config)), sha256Hex);
     const past = { formerName: expectedOwner.formerName, running, locate };
     const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past };

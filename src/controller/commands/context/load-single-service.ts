@@ -46,7 +46,9 @@ export async function readForService(
   const affected = initialReadings.filter(({ target }) => hosts.has(target.wanted.host));
   const { x64 } = environment.releases;
   const release = 'hash' in x64 ? x64.hash : null;
-  return { ...rebuild(await rereadHosts(rebuild(affected).hostSnapshots, release)), rebuild };
+  const reread = await rereadHosts(rebuild(affected).hostSnapshots, release);
+  // The records of the first reading are kept.
+  return { ...rebuild(reread.map((reading, index) => ({ ...affected[index], ...reading }))), rebuild };
 }
 
 /**

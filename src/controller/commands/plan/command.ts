@@ -60,7 +60,7 @@ async function plan(options: PlanOptions): Promise<number> {
   const cluster = await openCluster(options);
   if (options.listHosts) return listHosts(cluster, output);
   const nowSeconds = Math.floor(Date.now() / 1000);
-  const snapshot = await readCluster(cluster, { service: options.service, nowSeconds });
+  const snapshot = await readCluster(cluster, { service: options.service, nowSeconds, readsRecords: true });
   const { hostSnapshots, shared } = snapshot;
   try {
     const plans = planHosts(hostSnapshots, shared);

@@ -1,6 +1,4 @@
 /** Collects everything that `plan`, `apply` and `rollback` show before a change. */
-import { readRecords } from '../../cluster/history/director-records.ts';
-import { toHostFailure } from '../../cluster/host-failure.ts';
 import { type ClusterPlan, planCluster } from '../../cluster/plan/cluster-plan.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
@@ -12,24 +10,18 @@ export interface PlanDetails {
   readonly contents: FileChangesByHost;
 }
 
-/** Reads the running configuration from the directors, and compares it and the hosts' files with the topology. */
+/**
+ * Compares the directors' running configuration and the hosts' files with the topology.
+ * @param snapshot - must have been read with `readsRecords`
+ */
 export async function describePlan(
   snapshot: ClusterSnapshot,
   plans: readonly HostPlan[],
   options: DiffOptions,
 ): Promise<PlanDetails> {
-  const failures: string[] = [];
-  const reading = snapshot.hostSnapshots.map(async (host) => {
-    const { host: name, director } = host.target.wanted;
-    if (director === null || !('connection' in host)) return [];
-    return readRecords(name, host.connection, snapshot.shared.digest).catch((error: unknown) => {
-      failures.push(`cannot read the running configuration: ${toHostFailure(name, error).message}`);
-      return [];
-    });
-  });
-  const cluster = planCluster(snapshot, (await Promise.all(reading)).flat(), getVersion());
+  const records = snapshot.hostSnapshots.flatMap((host) => ('facts' in host ? (host.records ?? []) : []));
   return {
-    cluster: { ...cluster, notes: [...failures, ...cluster.notes] },
+    cluster: planCluster(snapshot, records, getVersion()),
     contents: await collectFileChanges(snapshot.hostSnapshots, plans, options),
   };
 }

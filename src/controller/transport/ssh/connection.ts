@@ -119,6 +119,8 @@ export interface ConnectOptions {
    * @default 20000, or a longer ConnectTimeout from ssh_config
    */
   readonly connectTimeoutMs?: number;
+  /** Set if the caller itself checks which cluster a director serves, before it changes anything. */
+  readonly checksOwner?: true;
 }
 
 export interface RunOptions {
