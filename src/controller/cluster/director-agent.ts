@@ -66,3 +66,13 @@ export function createDirectorAgent(name: string, connection: Connection, signal
     },
   };
 }
+
+/**
+ * Asks an agent to run its new checks without their `warmup` delay. If the request fails, as it does with an agent of
+ * release 0.1.0, the results only take longer.
+ */
+export async function runNewChecks(director: string, connection: Connection, signal?: AbortSignal): Promise<void> {
+  await createDirectorAgent(director, connection, signal)
+    .post('/v1/checks/run', {})
+    .catch(() => undefined);
+}

@@ -8,6 +8,7 @@ import { AGENT_UNIT, VRRP_UNIT } from '../../host/desired/agent-units.ts';
 import { getAgentCore } from '../../host/facts/agent-status.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import { keepDirectorSettingsInUse } from '../../host/operations/realserver-update-phases.ts';
+import { runNewChecks } from '../director-agent.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { buildHostContext } from '../plan/plan.ts';
 import { checkReadiness, listFaultyInstances } from './director-readiness.ts';
@@ -45,6 +46,8 @@ export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
   const faulty = listFaultyInstances(host.facts.agent);
   const action = { doing: 'configuring the director', done: 'configured the director' };
   if (!(await convergeHost(run, host, wanted, action))) return false;
+  if (host.facts.agent?.state?.checks.some(({ verdict }) => verdict === 'unknown'))
+    await runNewChecks(wanted.host, host.connection, run.signal);
   return await waitUntilReady(run, host, faulty);
 }
 

@@ -8,7 +8,7 @@ import { formatCount } from '../../../model/input-limits.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
-import { createDirectorAgent } from '../director-agent.ts';
+import { createDirectorAgent, runNewChecks } from '../director-agent.ts';
 import { toHostFailure } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { toFinding } from './path-finding.ts';
@@ -114,7 +114,8 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
       if (!hasCode(finding, 'state.check_pending') || finding.director === null || hurried.has(finding.director))
         continue;
       hurried.add(finding.director);
-      await runNewChecks(access, finding.director);
+      const connection = access.connections.get(finding.director);
+      if (connection !== undefined) await runNewChecks(finding.director, connection, access.signal);
     }
     return { state, isSettled: unsettled.length === 0 };
   };
@@ -136,16 +137,4 @@ export function readDirectors({ config, connections, signal }: ClusterAccess): P
       }
     }),
   );
-}
-
-/**
- * Asks an agent to run its new checks without their `warmup` delay. If the request fails, as it does with an agent of
- * release 0.1.0, the results only take longer.
- */
-async function runNewChecks({ connections, signal }: ClusterAccess, director: string): Promise<void> {
-  const connection = connections.get(director);
-  if (connection === undefined) return;
-  await createDirectorAgent(director, connection, signal)
-    .post('/v1/checks/run', {})
-    .catch(() => undefined);
 }

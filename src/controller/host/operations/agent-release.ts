@@ -47,6 +47,8 @@ export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vr
     runCommand('mkdir', '-p', STAGING_FOLDER, AGENT_PATHS.releases),
     runCommand('chmod', '0755', AGENT_PATHS.root, AGENT_PATHS.releases, STAGING_FOLDER),
     runCommand('sh', '-c', UNPACK_SCRIPT, UPLOAD_PATH, STAGING_FOLDER),
+    // Remove the archive first, so that it is not flushed too.
+    runCommand('rm', '-f', UPLOAD_PATH),
     ...(releaseWithSameNode === undefined
       ? []
       : [runCommand('ln', '-f', `${AGENT_PATHS.releases}/${releaseWithSameNode}/node`, `${STAGING_FOLDER}/node`)]),
@@ -55,7 +57,6 @@ export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vr
     runCommand('sync', '-f', STAGING_FOLDER),
     runCommand('mv', '-T', STAGING_FOLDER, final),
     runCommand('sync', '-f', AGENT_PATHS.releases),
-    runCommand('rm', '-f', UPLOAD_PATH),
   ];
 }
 
