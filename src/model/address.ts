@@ -27,7 +27,7 @@ export function parseAddress(text: string): Address | undefined {
 export function addressFromBytes(bytes: Uint8Array): Address {
   if (bytes.length !== 4 && bytes.length !== 16)
     throw new RangeError(`an address has 4 or 16 bytes, not ${bytes.length}`);
-  if (bytes.length === 4) return bytes.join('.') as Address;
+  if (bytes.length === 4) return `${bytes[0]}.${bytes[1]}.${bytes[2]}.${bytes[3]}` as Address;
   const value = ipaddr.fromByteArray([...bytes]);
   return (value instanceof ipaddr.IPv6 ? value.toRFC5952String() : value.toString()) as Address;
 }

@@ -144,7 +144,7 @@ export class NetlinkSocket {
    * @throws KernelError if the socket itself fails
    */
   batch(requests: readonly NetlinkRequest[], context: RequestContext): Acknowledgement[] {
-    const results = requests.map((): Acknowledgement => ({ errno: 0, text: undefined }));
+    const results = requests.map(() => DONE);
     if (requests.length === 0) return results;
     const marked = requests.map((request, index) => ({
       ...request,

@@ -26,7 +26,7 @@ import {
   SOL_SOCKET,
 } from './linux-abi.ts';
 import { type Rawio, READABLE } from './rawio.ts';
-import { encodeInetSockaddr } from './socket-address.ts';
+import { borrowInetSockaddr } from './socket-address.ts';
 
 export interface ProbePeer {
   readonly kind: 'udp' | 'echo';
@@ -153,8 +153,8 @@ function openConnectedSocket(rawio: Rawio, { kind, address, port, from, mark }: 
     // Sockets can share a source port: the kernel delivers each datagram to the socket that is connected to its sender.
     () => (from === null || from.port === 0 ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON)),
     () => (mark === null ? 0 : rawio.setsockopt(fd, SOL_SOCKET, SO_MARK, new Uint8Array(Uint32Array.of(mark).buffer))),
-    () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
-    () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),
+    () => (from === null ? 0 : rawio.bind(fd, borrowInetSockaddr(from.address ?? any, from.port))),
+    () => rawio.connect(fd, borrowInetSockaddr(address, port)),
   ];
   for (const step of steps) {
     const result = step();

@@ -2,7 +2,7 @@
  * Encodes socket addresses and control messages: struct sockaddr_*, mreqn and pktinfo (uapi/linux/in.h, in6.h,
  * if_packet.h).
  */
-import { type Address, addressFromBytes, addressToBytes, type Family } from '../../model/address.ts';
+import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
 import { Writer } from '../wire/byte-cursor.ts';
 import { AF_INET, AF_INET6, AF_PACKET, AF_UNIX, IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6 } from './linux-abi.ts';
 
@@ -19,6 +19,24 @@ export function encodeInetSockaddr(address: Address, port: number, scopeId: numb
   const out = new Writer(28).u16Host(bytes.length === 4 ? AF_INET : AF_INET6).u16(port);
   if (bytes.length === 4) return out.bytes(bytes).zeros(8).done();
   return out.u32(0).bytes(bytes).u32Host(scopeId).done();
+}
+
+const SHARED_SOCKADDRS = {
+  4: encodeInetSockaddr('0.0.0.0' as Address, 0, 0),
+  6: encodeInetSockaddr('::' as Address, 0, 0),
+};
+
+/**
+ * Like {@link encodeInetSockaddr}, but the next call overwrites the result. This is for probes, which would otherwise
+ * allocate and collect a native buffer for each connection.
+ */
+export function borrowInetSockaddr(address: Address, port: number): Uint8Array {
+  const family = getFamily(address);
+  const sockaddr = SHARED_SOCKADDRS[family];
+  sockaddr[2] = port >>> 8;
+  sockaddr[3] = port;
+  sockaddr.set(addressToBytes(address), family === 4 ? 4 : 8);
+  return sockaddr;
 }
 
 /** Extracts the IP address from a sockaddr_in or sockaddr_in6. */

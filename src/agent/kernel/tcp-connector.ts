@@ -19,7 +19,7 @@ import {
 } from './linux-abi.ts';
 import { CONNECTION_EVENTS, type ProbeConnection, RawConnection } from './raw-tcp-connection.ts';
 import type { Rawio } from './rawio.ts';
-import { encodeInetSockaddr } from './socket-address.ts';
+import { borrowInetSockaddr } from './socket-address.ts';
 import { EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, EPOLLOUT, Poller } from './socket-poller.ts';
 
 export interface TcpTarget {
@@ -203,8 +203,8 @@ function startConnect(rawio: Rawio, { address, port, from, mark }: TcpTarget): n
     // SO_REUSEADDR lets several connections to different targets bind the same fixed source port. The option is not
     // needed when the kernel chooses the port.
     () => (fixedPort ? rawio.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON) : 0),
-    () => (from === null ? 0 : rawio.bind(fd, encodeInetSockaddr(from.address ?? any, from.port, 0))),
-    () => rawio.connect(fd, encodeInetSockaddr(address, port, 0)),
+    () => (from === null ? 0 : rawio.bind(fd, borrowInetSockaddr(from.address ?? any, from.port))),
+    () => rawio.connect(fd, borrowInetSockaddr(address, port)),
   ];
   for (const step of steps) {
     const result = step();

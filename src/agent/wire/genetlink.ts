@@ -33,7 +33,7 @@ export function decodeGeneric(payload: Uint8Array): { readonly command: number; 
   const [command] = payload;
   if (command === undefined || payload.length < 4)
     throw new MalformedError('generic netlink message is too short for its header');
-  return { command, attributes: decodeAttributes(payload.subarray(4)) };
+  return { command, attributes: decodeAttributes(payload, 4) };
 }
 
 /** Encodes a lookup of a family ID by name. The kernel replies ENOENT if no module provides the family. */

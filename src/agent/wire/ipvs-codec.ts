@@ -220,18 +220,22 @@ function decodeTunnel(attributes: Attributes): Tunnel {
 }
 
 function decodeStatsAndRates(attributes: Attributes): Pick<DestinationEntry, 'stats' | 'rates'> {
-  const [stats, rates] = [decodeStats(attributes), decodeStats(attributes, RATES_ATTR)];
-  return Object.values(rates).some((rate) => rate > 0) ? { stats, rates } : { stats };
+  const stats = decodeStats(attributes);
+  const rates = decodeStats(attributes, RATES_ATTR);
+  return rates === NO_TRAFFIC ? { stats } : { stats, rates };
 }
 
+/** Shared by all entries without traffic, which are most entries of a large table. */
+const NO_TRAFFIC: IpvsStats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
+
 function decodeStats(attributes: Attributes, types: Readonly<Record<keyof IpvsStats, number>> = STATS_ATTR): IpvsStats {
-  return {
-    connections: attributes.u64(types.connections),
-    inPackets: attributes.u64(types.inPackets),
-    outPackets: attributes.u64(types.outPackets),
-    inBytes: attributes.u64(types.inBytes),
-    outBytes: attributes.u64(types.outBytes),
-  };
+  const connections = attributes.u64(types.connections);
+  const inPackets = attributes.u64(types.inPackets);
+  const outPackets = attributes.u64(types.outPackets);
+  const inBytes = attributes.u64(types.inBytes);
+  const outBytes = attributes.u64(types.outBytes);
+  if (connections + inPackets + outPackets + inBytes + outBytes === 0) return NO_TRAFFIC;
+  return { connections, inPackets, outPackets, inBytes, outBytes };
 }
 
 function decodeInetAddress(bytes: Uint8Array, family: Family): Address {

@@ -8,6 +8,8 @@ import { align, getU16, getU32, putU16, putU32 } from './host-byte-order.ts';
 const NLA_F_NESTED = 0x8000;
 /** The mask that removes the flags NLA_F_NESTED and NLA_F_NET_BYTEORDER from an attribute type. */
 const NLA_TYPE_MASK = 0x3fff;
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder();
 
 /**
  * Writes netlink attributes in order, including nested attributes. Consecutive payloads share one large buffer, called
@@ -55,7 +57,7 @@ export class AttributeWriter {
 
   /** Writes a NUL-terminated string. */
   text(type: number, value: string): this {
-    return this.raw(type, new TextEncoder().encode(`${value}\0`));
+    return this.raw(type, ENCODER.encode(`${value}\0`));
   }
 
   /**
@@ -126,25 +128,24 @@ export class AttributeWriter {
  */
 export class Attributes {
   readonly #bytes: Uint8Array;
-  readonly #starts: number[] = [];
-  readonly #ends: number[] = [];
+  /** Where each type's value starts. The initial size covers all IPVS types, so that the array need not grow. */
+  readonly #starts: (number | undefined)[] = new Array(16);
 
   /**
-   * Finds the position of each attribute in `bytes`.
+   * Finds the position of each attribute in `bytes`, between the two offsets.
    * @throws MalformedError
    */
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, start: number, end: number) {
     this.#bytes = bytes;
-    for (let at = 0; at < bytes.length; ) {
-      const length = at + 4 <= bytes.length ? getU16(bytes, at) : 0;
-      if (length < 4 || at + length > bytes.length) {
+    for (let at = start; at < end; ) {
+      const length = at + 4 <= end ? getU16(bytes, at) : 0;
+      if (length < 4 || at + length > end) {
         throw new MalformedError(
-          `invalid netlink attribute length ${length} at offset ${at} (${bytes.length - at} bytes remain)`,
+          `invalid netlink attribute length ${length} at offset ${at - start} (${end - at} bytes remain)`,
         );
       }
       const type = getU16(bytes, at + 2) & NLA_TYPE_MASK;
       this.#starts[type] = at + 4;
-      this.#ends[type] = at + length;
       at += align(length);
     }
   }
@@ -155,7 +156,7 @@ export class Attributes {
    */
   get(type: number): Uint8Array | undefined {
     const start = this.#starts[type];
-    return start === undefined ? undefined : this.#bytes.subarray(start, this.#ends[type]);
+    return start === undefined ? undefined : this.#bytes.subarray(start, this.#getEnd(start));
   }
 
   /**
@@ -164,7 +165,7 @@ export class Attributes {
    */
   getRequired(type: number): Uint8Array {
     const start = this.#locate(type, 0);
-    return this.#bytes.subarray(start, this.#ends[type]);
+    return this.#bytes.subarray(start, this.#getEnd(start));
   }
 
   u8(type: number): number {
@@ -196,13 +197,18 @@ export class Attributes {
   }
 
   nested(type: number): Attributes {
-    return new Attributes(this.getRequired(type));
+    const start = this.#locate(type, 0);
+    return new Attributes(this.#bytes, start, this.#getEnd(start));
+  }
+
+  #getEnd(start: number): number {
+    return start - 4 + getU16(this.#bytes, start - 4);
   }
 
   #locate(type: number, length: number): number {
     const start = this.#starts[type];
     if (start === undefined) throw new MalformedError(`netlink attribute ${type} is missing`);
-    if (start + length > (this.#ends[type] ?? 0)) throw new MalformedError(`netlink attribute ${type} is too short`);
+    if (start + length > this.#getEnd(start)) throw new MalformedError(`netlink attribute ${type} is too short`);
     return start;
   }
 }
@@ -211,11 +217,11 @@ export class Attributes {
  * Decodes a sequence of netlink attributes.
  * @throws MalformedError
  */
-export function decodeAttributes(bytes: Uint8Array): Attributes {
-  return new Attributes(bytes);
+export function decodeAttributes(bytes: Uint8Array, start = 0): Attributes {
+  return new Attributes(bytes, start, bytes.length);
 }
 
 function decodeText(bytes: Uint8Array): string {
   const end = bytes.indexOf(0);
-  return new TextDecoder().decode(end < 0 ? bytes : bytes.subarray(0, end));
+  return DECODER.decode(end < 0 ? bytes : bytes.subarray(0, end));
 }

@@ -1,8 +1,10 @@
 /** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
+
 import { createHash, type Hash } from 'node:crypto';
 import { compileBodyPattern } from '../../../model/config/body-pattern.ts';
 import type { HttpExpectation } from '../../../model/config/health-check.ts';
 import { encodeRequestTarget } from '../../../model/config/request-target.ts';
+import { memoize } from '../../../model/memoize.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type ResponseHead, ResponseReader } from './http-response.ts';
@@ -56,8 +58,10 @@ export function exchangeHttp(
     if (!isSettled) conclude(reader.end({ allowsShortBody: !body.mustMatch }));
   });
   stream.on('error', (error) => settle(formatSocketError(spec, error, attempt.stage)));
-  stream.write(formatRequest(spec, expected));
+  stream.write(getRequests(expected)(spec));
 }
+
+const getRequests = memoize((expected: HttpExpectation) => memoize((spec: ProbeSpec) => formatRequest(spec, expected)));
 
 function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
   if (ranges.some(([low, high]) => low <= status && status <= high)) return undefined;

@@ -15,13 +15,14 @@ const MAX_HEAD_BYTES = 16_384;
 /** The size limit for a chunk header, which is a hex size and an optional extension. */
 const MAX_LINE_BYTES = 1_024;
 const LINE_FEED = 0x0a;
+const NO_BYTES = Buffer.alloc(0);
 
 type Framing = { readonly kind: 'length'; left: number } | { readonly kind: 'chunked' } | { readonly kind: 'close' };
 type Stage = 'head' | 'body' | 'chunk-size' | 'chunk-data' | 'chunk-end' | 'trailer' | 'done';
 
 export class ResponseReader {
   #stage: Stage = 'head';
-  #buffer: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = NO_BYTES;
   #framing: Framing = { kind: 'close' };
   #chunkLeft = 0;
   #received = 0;
