@@ -5,7 +5,7 @@
  */
 import { chmod, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { type BuildOptions, build, type Metafile } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { buildNative } from './build-native.ts';
 import { renderNotices } from './third-party-notices.ts';
 
@@ -21,6 +21,22 @@ const __dirname = __dirnameOf(__filename);`;
 
 const { version } = JSON.parse(await readFile(resolve(ROOT, 'package.json'), 'utf8')) as { version: string };
 
+/**
+ * Loads Node's modules as CommonJS. An ES import reads every export, which loads all that Node would load on demand:
+ * `node:http` alone then brings a whole HTTP client.
+ */
+const lazyBuiltins: Plugin = {
+  name: 'lazy-builtins',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'builtin' } : undefined,
+    );
+    bundler.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}');`,
+    }));
+  },
+};
+
 const sharedOptions: BuildOptions & { readonly metafile: true } = {
   absWorkingDir: ROOT,
   bundle: true,
@@ -35,6 +51,7 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
     // The Node.js build reads $LOG_TOKENS for every token, which is slow, and prints the file if the variable is set.
     yaml: resolve(ROOT, 'node_modules/yaml/browser/index.js'),
   },
+  plugins: [lazyBuiltins],
   banner: { js: BANNER },
   outdir: 'dist',
   metafile: true,

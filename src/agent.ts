@@ -22,6 +22,7 @@ import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
 import { createTcpConnector } from './agent/kernel/tcp-connector.ts';
 import { runAgent } from './agent/main.ts';
+import { collectWithoutHelpers, releaseStartUpMemory } from './agent/runtime/v8-tuning.ts';
 import { MANAGED_SYSCTL_FILE } from './model/sysctl-conf.ts';
 
 const CONTROL_SOCKET = '/run/lvs-agent/control.sock';
@@ -49,6 +50,7 @@ async function serve(): Promise<void> {
   });
   // V8 lets the heap grow to four times its live size between collections, which is too much with a large table.
   setFlagsFromString('--heap-growing-percent=20');
+  collectWithoutHelpers();
   const rawio = loadRawio();
   const stop = await runAgent(
     {
@@ -76,8 +78,7 @@ async function serve(): Promise<void> {
     },
     (line) => process.stdout.write(line),
   );
-  // Compiling the bundle needs megabytes of temporary memory, which malloc would otherwise keep.
-  rawio.trimHeap();
+  releaseStartUpMemory(rawio);
   for (const signal of ['SIGTERM', 'SIGINT'] as const)
     process.once(signal, () => void stop().finally(() => process.exit(0)));
 }

@@ -11,6 +11,7 @@
  * roles to other directors, which takes at most 5 s. Otherwise the stop is treated as a restart, and the VIPs stay
  * assigned.
  */
+
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
 import { systemClock as clock } from './agent/kernel/clock.ts';
@@ -23,6 +24,7 @@ import { openMacvlans } from './agent/kernel/rtnetlink-macvlans.ts';
 import { openRoutes } from './agent/kernel/rtnetlink-routes.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
 import { readRunningRelease } from './agent/runtime/running-release.ts';
+import { collectWithoutHelpers, releaseStartUpMemory, setBackgroundWork } from './agent/runtime/v8-tuning.ts';
 import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
 import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
@@ -30,6 +32,9 @@ import { MasterRecordStore } from './agent/vrrp/process/master-record-store.ts';
 import { createLoadMeter, OverloadGuard } from './agent/vrrp/process/overload-guard.ts';
 import { createRealtimeSwitch, lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
 import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
+
+/** From this rate, optimized code saves more CPU time than the compilers cost. */
+const BUSY_ADVERTS_PER_SECOND = 50;
 
 const { values } = parseArgs({
   options: {
@@ -55,9 +60,9 @@ process.on('uncaughtException', (error) => {
 });
 
 const rawio = loadRawio();
-// Return unused heap memory to the operating system. Node.js runs with --no-lazy, so it compiles the whole program at
-// start-up. The compiler uses megabytes of temporary memory, which malloc would otherwise keep.
-rawio.trimHeap();
+collectWithoutHelpers();
+releaseStartUpMemory(rawio);
+setBackgroundWork(false);
 if (values['in-turn']) {
   const activationSocket = new Socket({ fd: 0, readable: true, writable: true });
   await waitForActivation(activationSocket, () => process.exit(0));
@@ -69,6 +74,9 @@ const stop = startVrrpProcess(
   values,
   {
     ...timing,
+    onRate: (perSecond) => {
+      if (perSecond >= BUSY_ADVERTS_PER_SECOND) setBackgroundWork(true);
+    },
     addresses,
     macvlans: openMacvlans(rawio),
     routes: openRoutes(rawio),

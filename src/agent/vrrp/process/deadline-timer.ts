@@ -14,7 +14,15 @@ export interface DeadlineTimerOptions {
    * logged.
    */
   readonly intervalMs: () => number;
+  /** Whether a BACKUP instance would take over if the timers ran now. */
+  readonly isTakeoverDue: () => boolean;
 }
+
+/**
+ * After a pause of the whole machine, the advertisements of that time can still be in the network card or the
+ * hypervisor. A takeover that is late by this share of the interval therefore waits for them, once.
+ */
+const AFTER_PAUSE = { lateShare: 0.25, waitShare: 0.5, maxWaitMs: 50 } as const;
 
 export class DeadlineTimer {
   readonly #options: DeadlineTimerOptions;
@@ -41,10 +49,7 @@ export class DeadlineTimer {
     this.#cancel();
     this.#atMs = atMs;
     if (atMs === null) return;
-    const { clock, afterInput } = this.#options;
-    // Read queued packets before running timers, so that a local delay is not mistaken for a MASTER that has stopped
-    // advertising.
-    this.#cancel = clock.setTimer(atMs, () => afterInput(() => this.#fire(atMs)));
+    this.#runAt(atMs, () => this.#fireOrWait(atMs));
   }
 
   /**
@@ -57,6 +62,25 @@ export class DeadlineTimer {
 
   stop(): void {
     this.#cancel();
+  }
+
+  /**
+   * Reads queued packets before running `fn`, so that a local delay is not mistaken for a MASTER that has stopped
+   * advertising.
+   */
+  #runAt(atMs: number, fn: () => void): void {
+    const { clock, afterInput } = this.#options;
+    this.#cancel = clock.setTimer(atMs, () => afterInput(fn));
+  }
+
+  #fireOrWait(atMs: number): void {
+    const { clock, intervalMs, isTakeoverDue } = this.#options;
+    const { lateShare, waitShare, maxWaitMs } = AFTER_PAUSE;
+    const nowMs = clock.now();
+    if (nowMs - atMs < lateShare * intervalMs() || !isTakeoverDue()) this.#fire(atMs);
+    // If the timer has been set again in the meantime, it fires by itself.
+    else if (this.#atMs === atMs)
+      this.#runAt(nowMs + Math.min(waitShare * intervalMs(), maxWaitMs), () => this.#fire(atMs));
   }
 
   #fire(atMs: number): void {

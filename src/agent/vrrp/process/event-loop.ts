@@ -60,6 +60,8 @@ export interface LoopDependencies {
   readonly log: Log;
   /** Runs the callback after all pending kernel input has been read. */
   readonly afterInput: (fn: () => void) => void;
+  /** Called for each configuration, with the advertisements per second of all its instances. */
+  readonly onRate?: (perSecond: number) => void;
   /** Content hash of the running release. */
   readonly release: string;
   /** Whether the kernel has refused real-time priority to this process. */
@@ -127,6 +129,7 @@ export class VrrpLoop {
       ...dependencies,
       onDue: () => this.#queue.dispatch({ type: 'time' }),
       intervalMs: () => this.#shortestIntervalMs,
+      isTakeoverDue: () => this.#isTakeoverDue(),
     });
     const onPacket: OnPacket = (packet, setups) => this.#onPacket(packet, setups);
     const sockets = new VrrpSockets(network, onPacket, this.#authenticator.sign, ah, log, () => this.#reportSockets());
@@ -180,6 +183,7 @@ export class VrrpLoop {
     for (const part of [this.#authenticator, this.#receiver, this.#sockets]) part.rename(renames);
     this.#config = { config, self };
     this.#shortestIntervalMs = Math.min(...instances.map(({ advertIntervalMs }) => advertIntervalMs));
+    this.#dependencies.onRate?.(instances.reduce((sum, { advertIntervalMs }) => sum + 1000 / advertIntervalMs, 0));
     this.#vips = listAllVips(config);
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
     this.#authenticator.configure(config, self);
@@ -280,6 +284,12 @@ export class VrrpLoop {
     this.#authenticator.stop();
     this.#masterRecords.flush();
     this.#onStopped?.();
+  }
+
+  #isTakeoverDue(): boolean {
+    const nowMs = this.#dependencies.clock.now();
+    const instances = this.#router.table.instances.values();
+    return instances.some(({ master, masterDownAtMs }) => master !== null && (masterDownAtMs ?? Infinity) <= nowMs);
   }
 
   #setups(): InstanceSetup[] {

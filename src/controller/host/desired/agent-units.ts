@@ -108,7 +108,7 @@ export function listSandboxSettings(): string[] {
 }
 
 /** With a large table, the young generation would otherwise grow to 64 MB and stay there. */
-const AGENT_NODE_OPTION = '--max-semi-space-size=4';
+export const AGENT_NODE_OPTIONS = ['--max-semi-space-size=4'] as const;
 
 export function renderAgentUnit(isJitless: boolean): string {
   return `[Unit]
@@ -129,7 +129,7 @@ TimeoutStopSec=20
 # Send SIGTERM only to the agent, which waits for running notify commands and stops them itself.
 KillMode=mixed
 ExecStartPre=-+${toUnitCommand(MANAGED_PATHS.directorScript)}
-ExecStart=${renderNodeCommand(isJitless)} ${AGENT_NODE_OPTION} ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
+ExecStart=${renderNodeCommand(isJitless)} ${AGENT_NODE_OPTIONS.join(' ')} ${AGENT_PATHS.current}/agent.mjs --config ${AGENT_PATHS.config} --socket ${AGENT_PATHS.controlSocket} --vrrp-socket ${AGENT_PATHS.vrrpSocket}
 ExecStop=${toUnsandboxedCommand(buildStopScript(AGENT_UNIT, `; systemctl stop --no-block ${VRRP_UNIT}`))}
 ${AGENT_SANDBOX}
 # Needed for IPVS, raw sockets and low ports, and to start and kill scripts as ${SCRIPT_USER} (without capabilities).

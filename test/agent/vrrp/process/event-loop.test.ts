@@ -462,7 +462,47 @@ describe('a stall', () => {
     );
     expect(a.loop.report().latenessMs.worst).toBeGreaterThan(7000);
     expect(lines(a)).toEqual([expect.stringMatching(/^warning the VRRP process did not run for [78]\d\d\d ms /)]);
+    segment.clock.advance(50);
     expect(lines(b)).toHaveLength(1);
+  });
+
+  describe('of a whole machine that is BACKUP', () => {
+    function pauseBackup() {
+      const segment = new Segment();
+      const b = segment.host('b', '10.9.0.2', configuration([instance()]));
+      const [source, destination] = [address('10.9.0.1'), address('10.9.0.2')];
+      const master = segment.lan
+        .host('master')
+        .open(
+          { interface: 'eth1', family: 4, source, transport: 'unicast', group: address('224.0.0.18') },
+          { onPacket: () => undefined, onError: () => undefined },
+        );
+      const advertisement = { version: 3, vrid: 51, priority: 110, addresses: [address(VIP)], advertIntervalMs: 1000, authentication: null } as const; // biome-ignore format: short
+      const advertise = () =>
+        master.send(encodeAdvertisement(advertisement, 'pseudo-header', { source, destination }), destination);
+      for (let count = 0; count < 5; count++) {
+        segment.clock.advance(1000);
+        advertise();
+      }
+      segment.clock.stall(8000);
+      segment.clock.advance(49);
+      return { segment, b, advertise };
+    }
+
+    it('causes no takeover if the held advertisements arrive just after it', () => {
+      const { segment, b, advertise } = pauseBackup();
+      advertise();
+      segment.clock.advance(1000);
+      expect(b.getReport()).toMatchObject({ state: 'BACKUP', advertsSent: 0 });
+    });
+
+    it('delays the takeover from a dead MASTER only once', () => {
+      const { segment, b } = pauseBackup();
+      expect(b.getReport().state).toBe('BACKUP');
+      segment.clock.stall(8000);
+      segment.clock.advance(0);
+      expect(b.getReport().state).toBe('MASTER');
+    });
   });
 
   it('is measured even if a packet from the successor is read before the timer fires', () => {
