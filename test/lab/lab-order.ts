@@ -42,6 +42,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['operations'],
   ['maintain-traffic'],
   ['mixed-releases'],
+  ['release-upgrade'],
   ['via-vip'],
   ['data-path'],
   ['tunnels', 'connection-table'],
