@@ -149,7 +149,7 @@ interface MachineProcess {
 }
 
 /** Returns the local processes that belong to a machine. They are recognized by an argument in their command line. */
-async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
+export async function findMachineProcesses(namespace: Namespace, machine: Machine): Promise<MachineProcess[]> {
   const found = await Promise.all((await findLabProcesses(namespace)).map((pid) => inspectProcess(pid, machine)));
   return found.filter((process) => process !== undefined);
 }

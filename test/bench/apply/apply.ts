@@ -2,6 +2,7 @@
  * Measures an apply with no changes on five hosts in a dedicated lab. Compares lvsctl with Ansible doing the same work
  * (play.yaml) and with five parallel `ssh host true` commands.
  */
+
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { run, runScript } from '../../../vm-lab/exec.ts';
@@ -10,10 +11,17 @@ import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
+import { parseOptionsOrExit } from '../options.ts';
+import { median } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
+import { getSubjectPath } from '../subject-path.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
-const ROUNDS = 5;
-const GOALS = { ssh: 1.3, ansible: 15 };
+const DEFAULTS = { rounds: 9, ansible: 1 };
+const USAGE = `npm run bench -- apply [--rounds N] [--ansible 0] [--release VERSION]
+Compares plan and apply of an unchanged topology with bare ssh and with Ansible.
+  --rounds   rounds of ssh, plan and apply (default ${DEFAULTS.rounds})
+  --ansible  0 skips Ansible`;
+const GOALS = { ssh: 1.2, ansible: 15 };
 
 /** The play needs this collection, which the package ansible-core lacks. */
 const POSIX_COLLECTION = '/usr/lib/python3/dist-packages/ansible_collections/ansible/posix';
@@ -26,10 +34,6 @@ async function timeCommand(file: string, args: readonly string[], env: Record<st
   const started = performance.now();
   await execa(file, args, { env, stdin: 'ignore' });
   return performance.now() - started;
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }
 
 function timeBareSsh(lab: Lab): Promise<number> {
@@ -46,7 +50,7 @@ function timeAnsible(lab: Lab): Promise<number> {
 
 function timeLvsctl(lab: Lab, command: 'plan' | 'apply'): Promise<number> {
   const yes = command === 'apply' ? ['--yes'] : [];
-  return timeCommand(resolve(ROOT, 'bin/lvsctl'), [command, TOPOLOGY, '-i', lab.paths.inventory, ...yes]);
+  return timeCommand(getSubjectPath('bin/lvsctl'), [command, TOPOLOGY, '-i', lab.paths.inventory, ...yes]);
 }
 
 /** Removes what the Ansible play installed, because lvsctl refuses a director on which keepalived manages IPVS. */
@@ -57,49 +61,49 @@ async function removeAnsibleSetup(lab: Lab): Promise<void> {
     await runScript(lab, realserver, 'systemctl disable --now bench-vip; ip address del 10.77.1.199/32 dev lo');
 }
 
-async function measure(lab: Lab): Promise<void> {
-  const ms: Record<string, number> = {};
+async function measureAnsible(lab: Lab): Promise<number> {
   console.log(`Ansible, first apply: ${((await timeAnsible(lab)) / 1000).toFixed(1)} s`);
-  const play: number[] = [];
-  for (let round = 0; round < 2; round++) play.push(await timeAnsible(lab));
-  ms['ansible'] = Math.min(...play);
+  const best = Math.min(await timeAnsible(lab), await timeAnsible(lab));
   await removeAnsibleSetup(lab);
+  return best;
+}
+
+async function measure(lab: Lab, { rounds, ansible }: typeof DEFAULTS): Promise<void> {
+  const ansibleMs = ansible === 0 ? undefined : await measureAnsible(lab);
   console.log(`lvsctl, first apply: ${((await timeLvsctl(lab, 'apply')) / 1000).toFixed(1)} s`);
-  const rounds: Record<'ssh' | 'plan' | 'apply', number[]> = { ssh: [], plan: [], apply: [] };
-  for (let round = 0; round < ROUNDS; round++) {
-    rounds.ssh.push(await timeBareSsh(lab));
-    rounds.plan.push(await timeLvsctl(lab, 'plan'));
-    rounds.apply.push(await timeLvsctl(lab, 'apply'));
+  const times: Record<'ssh' | 'plan' | 'apply', number[]> = { ssh: [], plan: [], apply: [] };
+  for (let round = 0; round < rounds; round++) {
+    times.ssh.push(await timeBareSsh(lab));
+    times.plan.push(await timeLvsctl(lab, 'plan'));
+    times.apply.push(await timeLvsctl(lab, 'apply'));
   }
-  for (const [name, values] of Object.entries(rounds)) ms[name] = median(values);
-  print(ms as Record<'ansible' | 'ssh' | 'plan' | 'apply', number>);
+  const [ssh, plan, apply] = [median(times.ssh), median(times.plan), median(times.apply)];
+  console.log(`\nrun with no changes on 5 hosts (median of ${rounds} runs; Ansible: best of 2)`);
+  printLine('five parallel bare `ssh host true`', ssh);
+  printLine('lvsctl plan', plan, `${(plan / ssh).toFixed(2)} × bare ssh (goal ≤ ${GOALS.ssh})`);
+  printLine('lvsctl apply', apply, `${(apply / ssh).toFixed(2)} × bare ssh`);
+  if (ansibleMs === undefined) return;
+  const comparison = `lvsctl apply is ${(ansibleMs / apply).toFixed(1)} × faster (goal ≥ ${GOALS.ansible})`;
+  printLine('ansible-playbook, pipelining on', ansibleMs, comparison);
 }
 
-function print(ms: Record<'ansible' | 'ssh' | 'plan' | 'apply', number>): void {
-  const line = (label: string, value: number, note = '') =>
-    console.log(`${label.padEnd(46)} ${value.toFixed(0).padStart(7)} ms  ${note}`.trimEnd());
-  console.log(`\nrun with no changes on 5 hosts (median of ${ROUNDS} runs; Ansible: best of 2)`);
-  line('five parallel bare `ssh host true`', ms.ssh);
-  line('lvsctl plan', ms.plan, `${(ms.plan / ms.ssh).toFixed(2)} × bare ssh (goal ≤ ${GOALS.ssh})`);
-  line('lvsctl apply', ms.apply, `${(ms.apply / ms.ssh).toFixed(2)} × bare ssh (goal ≤ ${GOALS.ssh})`);
-  line(
-    'ansible-playbook, pipelining on',
-    ms.ansible,
-    `lvsctl apply is ${(ms.ansible / ms.apply).toFixed(1)} × faster (goal ≥ ${GOALS.ansible})`,
-  );
+function printLine(label: string, ms: number, note = ''): void {
+  console.log(`${label.padEnd(46)} ${ms.toFixed(0).padStart(7)} ms  ${note}`.trimEnd());
 }
 
-export async function benchApply(): Promise<void> {
+export async function benchApply(args: readonly string[]): Promise<void> {
+  const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const paths = getLabPaths('bench');
   const printProgress = (subject: string, label: string) => console.error(`${subject}: ${label}`);
-  await ensureHostPackages({ update: printProgress, done: printProgress }, { [POSIX_COLLECTION]: 'ansible' });
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: 'inherit' });
+  const packages = numbers.ansible === 0 ? {} : { [POSIX_COLLECTION]: 'ansible' };
+  await ensureHostPackages({ update: printProgress, done: printProgress }, packages);
+  await buildThisTree();
   await stopLab(paths);
   await startLab(paths, { profile: 'default' });
   try {
     const lab = await openLab('bench');
     await run(lab, 'client', ['true']);
-    await measure(lab);
+    await measure(lab, numbers);
   } finally {
     await stopLab(paths);
   }

@@ -1,4 +1,5 @@
 /** Measures what the cluster verification and the history add to an apply. Release 0.1.0 has neither. */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -7,6 +8,7 @@ import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
 import { median } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const WEIGHTS = [3, 4, 5, 6, 7];
@@ -30,7 +32,7 @@ async function timeWeightChanges(program: string, topology: string, inventory: s
 }
 
 export async function benchVerification() {
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: 'inherit' });
+  await buildThisTree();
   const released = await buildReleasedLvsctl();
   const paths = getLabPaths('bench');
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-bench-'));

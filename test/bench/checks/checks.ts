@@ -2,6 +2,7 @@
  * Measures the cost of health checks. Compares lvs-agent with keepalived on an otherwise idle kernel, then measures the
  * prober's throughput on one core shared with the VRRP process.
  */
+
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
@@ -9,14 +10,16 @@ import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
+import { buildThisTree } from '../subject.ts';
+import { getSubjectEnvironment } from '../subject-path.ts';
 import type { CheckRound, RateRound } from './results.ts';
-import { buildRows, evaluateGoals } from './summary.ts';
+import { buildRows, evaluateCostGoals, evaluateGoals } from './summary.ts';
 import { formatTable } from './table.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { rounds: 3, checks: 500, rate: 10_000, seconds: 15, minutes: 12, jit: 1 };
 
-const USAGE = `npm run bench -- checks [--rounds N] [--checks N] [--rate N] [--seconds N] [--minutes N] [--jit 0] [--json]
+const USAGE = `npm run bench -- checks [--rounds N] [--checks N] [--rate N] [--seconds N] [--minutes N] [--jit 0]
+    [--release VERSION] [--json]
 Compares the cost of TCP and HTTP checks in lvs-agent and keepalived in one virtual machine. Then runs TCP checks at a
 high rate on one local core, shared with the VRRP process (requires root). Takes about six minutes.
   --rounds   rounds of the comparison; 0 skips it (default ${DEFAULTS.rounds})
@@ -29,12 +32,12 @@ high rate on one local core, shared with the VRRP process (requires root). Takes
 export async function benchChecks(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   await ensureHostPackages(SILENT_PROGRESS);
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const timeoutMs = numbers.minutes * 60_000;
   const rounds = await compareWithKeepalived(numbers, timeoutMs);
   const rate = numbers.rate === 0 ? null : await measureSingleCoreRate(numbers, timeoutMs);
   const rows = buildRows(rounds);
-  const goals = evaluateGoals(rate);
+  const goals = [...evaluateCostGoals(rows, numbers.checks), ...evaluateGoals(rate)];
   if (json) console.log(JSON.stringify({ at: new Date().toISOString(), numbers, rows, goals, rounds, rate }));
   else console.log([...(rows.length === 0 ? [] : [formatTable(rows), '']), ...goals.map(formatGoal)].join('\n'));
 }
@@ -47,7 +50,12 @@ async function compareWithKeepalived(
 ): Promise<CheckRound[]> {
   if (rounds === 0) return [];
   const program = resolve(import.meta.dirname, 'checks-program.ts');
-  return (await runInUml(program, timeoutMs, [rounds, checks, seconds, jit].map(String))) as CheckRound[];
+  return (await runInUml(
+    program,
+    timeoutMs,
+    [rounds, checks, seconds, jit].map(String),
+    getSubjectEnvironment(),
+  )) as CheckRound[];
 }
 
 async function measureSingleCoreRate({ rate, seconds }: Numbers, timeout: number): Promise<RateRound> {

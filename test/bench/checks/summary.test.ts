@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { renderKeepalivedConfig } from './keepalived.ts';
 import type { CheckRound, RateRound } from './results.ts';
-import { buildRows, computeRatio, evaluateGoals } from './summary.ts';
+import { buildRows, computeRatio, evaluateCostGoals, evaluateGoals } from './summary.ts';
 import { formatTable } from './table.ts';
 
 const late = (worstMs: number, medianMs = 0.5) => ({ samples: 100, medianMs, worstMs });
@@ -81,4 +81,15 @@ describe('keepalived.conf for the health check benchmark', () => {
     expect(text.match(/HTTP_GET/g)).toHaveLength(6);
     expect(renderKeepalivedConfig('tcp', 1, 1)).toContain('TCP_CHECK');
   });
+});
+
+it('a cheap check meets its goal only if both programs kept up with the rate', () => {
+  const rows = buildRows([
+    round({ cpuMs: 290 }),
+    round({ peer: 'keepalived' }),
+    round({ kind: 'http', cpuMs: 310 }),
+    round({ kind: 'http', peer: 'keepalived' }),
+  ]);
+  expect(evaluateCostGoals(rows, 500).map((goal) => goal.met)).toEqual([true, false]);
+  expect(evaluateCostGoals(rows, 600).map((goal) => goal.met)).toEqual([false, false]);
 });

@@ -11,6 +11,9 @@ const MIN_RATE_FRACTION = 0.99;
 /** How much the checks may add to the VRRP timer lag, with advertisements every 100 ms. */
 const MAX_EXTRA_LAG_MS = 10;
 
+/** CPU time per check, relative to keepalived. */
+const MAX_CPU_RATIO = 0.6;
+
 export interface CheckRow {
   readonly kind: Kind;
   readonly peer: Peer;
@@ -49,6 +52,19 @@ function buildRow(rounds: readonly CheckRound[], kind: Kind, peer: Peer): CheckR
 export function computeRatio(rows: readonly CheckRow[], kind: Kind, value: (row: CheckRow) => number): number {
   const pick = (peer: Peer) => rows.filter((row) => row.kind === kind && row.peer === peer).map(value)[0] ?? Number.NaN;
   return pick('lvs-agent') / pick('keepalived');
+}
+
+/** @param wanted - checks per second. A program that falls behind has saturated the machine, which distorts its cost. */
+export function evaluateCostGoals(rows: readonly CheckRow[], wanted: number): Goal[] {
+  if (rows.length === 0) return [];
+  return KINDS.map((kind) => {
+    const ratio = computeRatio(rows, kind, (row) => row.microsecondsACheck);
+    const keepsUp = rows.every((row) => row.kind !== kind || row.checksASecond >= wanted * MIN_RATE_FRACTION);
+    return {
+      text: `a ${kind} check costs ${formatNumber(ratio)} × the CPU time of keepalived's (goal ≤ ${MAX_CPU_RATIO}, at ${wanted} checks/s)`,
+      met: ratio <= MAX_CPU_RATIO && keepsUp,
+    };
+  });
 }
 
 export function evaluateGoals(rate: RateRound | null): Goal[] {

@@ -1,12 +1,14 @@
 /** Starts the director's processes for benchmarks, and reads their resource usage from /proc. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
+import { AGENT_NODE_OPTIONS, VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import { withRealtimePriority } from '../../realtime.ts';
+import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 
-const DIST = resolve(import.meta.dirname, '../../../dist');
+const DIST = getSubjectPath('dist');
 /** The unit of CPU times in /proc. sysconf(_SC_CLK_TCK) is 100 on all supported systems. */
 const TICK_MS = 10;
 
@@ -24,7 +26,12 @@ export function getDirectorFiles(folder: string): DirectorFiles {
 export function startSupervisor(folder: string, nodeOptions: readonly string[] = []): ChildProcess {
   const { config, vrrpSocket } = getDirectorFiles(folder);
   const paths = ['--config', config, '--socket', join(folder, 'control.sock'), '--vrrp-socket', vrrpSocket];
-  const program = [process.execPath, ...nodeOptions, join(DIST, 'agent.mjs')];
+  const program = [
+    process.execPath,
+    ...(isEarlierRelease() ? [] : AGENT_NODE_OPTIONS),
+    ...nodeOptions,
+    join(DIST, 'agent.mjs'),
+  ];
   return startProcess([...program, ...paths, '--handover', join(folder, 'handover')]);
 }
 
@@ -67,6 +74,12 @@ export interface Usage {
 export function readChildrenCpuMs(): number {
   const stat = readProcStat(process.pid);
   return (Number(stat[13] ?? 0) + Number(stat[14] ?? 0)) * TICK_MS;
+}
+
+/** Returns the CPU time of a process and of its exited descendants. */
+export function readCpuMsWithChildren(pid: number): number {
+  const ticks = readProcStat(pid).slice(11, 15);
+  return ticks.reduce((sum, field) => sum + Number(field), 0) * TICK_MS;
 }
 
 /** Returns the combined usage of a process and its descendants. */

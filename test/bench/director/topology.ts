@@ -1,6 +1,8 @@
 /** Generates a topology and a director configuration of any size. */
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import { loadTopology } from '../../../src/model/config/load-topology.ts';
+import { getSubjectPath } from '../subject-path.ts';
+
+const { loadTopology } = await import(getSubjectPath('src/model/config/load-topology.ts'));
 
 export interface TopologySize {
   readonly services: number;

@@ -87,7 +87,7 @@ export function renderKeepalivedConfig(setting: Setting, director: Director, opt
   return `global_defs {
   router_id ${director}
   vrrp_version 3
-  lvs_sync_daemon ${getInterfaceName(net)} id ${SYNC.id} maxlen ${SYNC.maxlen}
+  lvs_sync_daemon ${getInterfaceName(net)} id ${SYNC.id} ${setting.hasDefaultSync ? '' : `maxlen ${SYNC.maxlen}`}
 }
 ${instances.map((text) => text.trimEnd()).join('\n')}
 virtual_server ${VIP} 80 {

@@ -23,7 +23,13 @@ export interface CpuStressResult {
   readonly sent: number;
 }
 
-export async function runCpuStress(testbed: Testbed, peer: Peer, seconds: number): Promise<CpuStressResult> {
+/** @param onStart - called when the loops on the MASTER run */
+export async function runCpuStress(
+  testbed: Testbed,
+  peer: Peer,
+  seconds: number,
+  onStart = () => {},
+): Promise<CpuStressResult> {
   const { lab, setting } = testbed;
   const master = await waitForStableCluster(testbed, peer);
   const watch = await startVipMonitor(lab, VIP, master);
@@ -35,6 +41,7 @@ export async function runCpuStress(testbed: Testbed, peer: Peer, seconds: number
   try {
     const loop = (name: string) => `systemd-run --quiet --collect --unit=${name} sh -c 'while :; do :; done'`;
     await runScript(lab, master, LOOPS.map(loop).join('\n'));
+    onStart();
     await sleep(seconds * 1000);
     await runScript(lab, master, `systemctl stop ${LOOPS.join(' ')}`);
   } finally {

@@ -2,22 +2,21 @@
  * Measures what clients lose when the MASTER fails. Compares lvs-agent with keepalived in one run in a dedicated lab,
  * with the same kernels, timers, checks and load.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { execa } from 'execa';
+import { join } from 'node:path';
 import { formatGoal } from '../goal.ts';
+import { buildThisTree } from '../subject.ts';
 import { type FailoverResults, measureMode } from './measure.ts';
 import { parseOptions, USAGE } from './options.ts';
 import { type BenchPlan, FAULT_DESCRIPTIONS } from './plan.ts';
 import { buildRows, evaluateCpuStressGoals, evaluateGoals } from './summary.ts';
 import { formatCpuStress, formatTable } from './table.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
-
 export async function benchFailover(args: readonly string[]): Promise<void> {
   const plan = parseOptionsOrExit(args);
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const results: FailoverResults = {
     rounds: [],
     busy: [],

@@ -1,12 +1,13 @@
 /** Runs lvsctl in the failover benchmark: `lvsctl apply`, `lvsctl failover`, and lvs-agent on the directors. */
-import { resolve } from 'node:path';
+
 import { execa } from 'execa';
 import { runScript } from '../../../vm-lab/exec.ts';
+import { getSubjectPath } from '../subject-path.ts';
 import { clearIpvs, waitForVipOn, waitForVipRelease } from './directors.ts';
 import type { Peer, Testbed } from './peer.ts';
 import { usesNamespaceRealservers } from './realservers.ts';
 
-const LVSCTL = resolve(import.meta.dirname, '../../../bin/lvsctl');
+const LVSCTL = getSubjectPath('bin/lvsctl');
 
 /** With a longer wait, the load generator would start reusing source ports. */
 const SYNC_TIMEOUT = '15s';

@@ -29,6 +29,8 @@ export const FAULT_DESCRIPTIONS: Readonly<Record<FaultName, string>> = {
 export interface Setting {
   readonly mode: Mode;
   readonly advertMs: number;
+  /** Whether keepalived keeps its own, larger sync messages, and so sends fewer. */
+  readonly hasDefaultSync?: boolean;
 }
 
 export interface BenchPlan {

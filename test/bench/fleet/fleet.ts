@@ -3,12 +3,13 @@
  * realservers with `lvsctl apply`. Each host is a local sshd with its own file system, processes and network, so work
  * on the hosts uses the same CPUs as the tool being measured.
  */
+
 import { resolve } from 'node:path';
-import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber, median } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 import { Fleet } from './hosts.ts';
 import { type Cost, measureCost } from './measure.ts';
 
@@ -39,7 +40,7 @@ export async function benchFleet(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const printProgress = (subject: string, what: string) => console.error(`${subject}: ${what}`);
   await ensureHostPackages({ update: printProgress, done: printProgress }, { 'ansible-playbook': 'ansible-core' });
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', 2, 2] });
+  await buildThisTree();
   const peer = Math.min(numbers.peer, numbers.hosts);
   const sizes = new Set([...[10, 3, 1].map((share) => Math.ceil(numbers.hosts / share)), peer]);
   const fleet = new Fleet();

@@ -8,11 +8,9 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import { buildDesiredTable, type DesiredService } from '../../../src/agent/ipvs/table/desired-table.ts';
-import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
-import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
-import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { Journal } from '../../../src/agent/runtime/journal.ts';
+import type { DesiredService } from '../../../src/agent/ipvs/table/desired-table.ts';
+import type { TableReconciler as Reconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
+import { collectWithoutHelpers } from '../../../src/agent/runtime/v8-tuning.ts';
 import {
   getDirectorFiles,
   readTreeUsage,
@@ -23,12 +21,20 @@ import {
 } from '../director/processes.ts';
 import { TimerLagMonitor } from '../director/timer-lag.ts';
 import { buildStoredConfig, DIP } from '../director/topology.ts';
+import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 import type { AgentResults, BigService, IpvsRound, Timing } from './results.ts';
+
+const { buildDesiredTable } = await import(getSubjectPath('src/agent/ipvs/table/desired-table.ts'));
+const { TableReconciler } = await import(getSubjectPath('src/agent/ipvs/table-reconciler.ts'));
+const { openIpvs } = await import(getSubjectPath('src/agent/kernel/netlink-ipvs.ts'));
+const { loadRawio } = await import(getSubjectPath('src/agent/kernel/rawio.ts'));
+const { Journal } = await import(getSubjectPath('src/agent/runtime/journal.ts'));
 
 const [rounds = 1, services = 1, realservers = 1, big = 1, seconds = 1] = process.argv.slice(2).map(Number);
 /** Reconciliations of the unchanged table per round. A single one is shorter than a kernel tick. */
 const COMPARISONS = 5;
 
+if (!isEarlierRelease()) collectWithoutHelpers();
 const folder = mkdtempSync('/tmp/bench-');
 const ipvs = openIpvs(loadRawio());
 
@@ -60,7 +66,7 @@ function buildDesiredServices({ config }: StoredConfig): DesiredService[] {
 }
 
 /** Creates a reconciler like the agent's, with its own ownership file. */
-function createReconciler(name: string): TableReconciler {
+function createReconciler(name: string): Reconciler {
   return new TableReconciler({
     ipvs,
     journal: new Journal(() => {}, Date.now),
@@ -73,10 +79,17 @@ function createReconciler(name: string): TableReconciler {
   });
 }
 
-async function timeReconcile(reconciler: TableReconciler, desired: readonly DesiredService[]): Promise<Timing> {
+async function timeReconcile(reconciler: Reconciler, desired: readonly DesiredService[]): Promise<Timing> {
   const [timing, { errors }] = await measureTime(() => reconciler.reconcile(desired, 'the benchmark'));
   if (errors.length > 0) throw new Error(errors[0]);
   return timing;
+}
+
+/** After a flush, the kernel keeps the deleted destinations for two minutes, and searches them at every addition. */
+async function reloadModule(): Promise<void> {
+  await ipvs.flush();
+  execFileSync('sh', ['-c', 'rmmod ip_vs_wlc ip_vs && modprobe ip_vs_wlc']);
+  await ipvs.read();
 }
 
 async function runRound(desired: readonly DesiredService[], number: number): Promise<IpvsRound> {
@@ -97,7 +110,13 @@ async function runRound(desired: readonly DesiredService[], number: number): Pro
   await ipvs.flush();
   const restoreMs = timeRestore(ours);
   const isEqual = saveTable().toSorted().join('\n') === ours.toSorted().join('\n');
-  return { program, reconcile, unchanged, restoreMs, isEqual, lines: ours.filter((line) => line !== '').length };
+  await reloadModule();
+  const reconcileMs = (await timeReconcile(createReconciler(`fresh-${number}`), desired)).wallMs;
+  await reloadModule();
+  const fresh = { reconcileMs, restoreMs: timeRestore(ours) };
+  // The agent's next call must find the reloaded module.
+  await ipvs.read();
+  return { program, reconcile, unchanged, restoreMs, fresh, isEqual, lines: ours.filter((line) => line !== '').length };
 }
 
 async function measureBigService(): Promise<BigService> {

@@ -2,21 +2,23 @@
  * Measures programming and reconciling an IPVS table. Compares the agent's code with ipvsadm on an otherwise idle
  * kernel.
  */
+
 import { resolve } from 'node:path';
-import { execa } from 'execa';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
+import { buildThisTree } from '../subject.ts';
+import { getSubjectEnvironment } from '../subject-path.ts';
 import type { IpvsResults } from './results.ts';
 import { evaluateGoals, summarizeRounds } from './summary.ts';
 import { formatTables } from './table.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 const DEFAULTS = { rounds: 5, services: 1000, realservers: 10, big: 5000, seconds: 15, minutes: 10 };
 
-const USAGE = `npm run bench -- ipvs [--rounds N] [--services N] [--realservers N] [--big N] [--seconds N] [--minutes N] [--json]
+const USAGE = `npm run bench -- ipvs [--rounds N] [--services N] [--realservers N] [--big N] [--seconds N] [--minutes N]
+    [--release VERSION] [--json]
 Programs an IPVS table with the agent's code and with ipvsadm -R in one virtual machine, and times reconciliation with
 no changes. Then measures one big service, and the director's two processes. Takes about three minutes when idle.
   --rounds       rounds of the comparison (default ${DEFAULTS.rounds})
@@ -30,10 +32,10 @@ export async function benchIpvs(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const { rounds, services, realservers, big, seconds, minutes } = numbers;
   await ensureHostPackages(SILENT_PROGRESS);
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const programArgs = [rounds, services, realservers, big, seconds].map(String);
   const program = resolve(import.meta.dirname, 'ipvs-program.ts');
-  const figures = (await runInUml(program, minutes * 60_000, programArgs)) as IpvsResults;
+  const figures = (await runInUml(program, minutes * 60_000, programArgs, getSubjectEnvironment())) as IpvsResults;
   const goals = evaluateGoals(figures);
   if (json)
     console.log(

@@ -16,6 +16,8 @@ export interface IpvsRound {
   readonly unchanged: readonly Timing[];
   /** `ipvsadm -R` of the same table. */
   readonly restoreMs: number;
+  /** The reconciler and `ipvsadm -R` with a newly loaded module. The other figures are from after a flush. */
+  readonly fresh: { readonly reconcileMs: number; readonly restoreMs: number };
   /** Whether `ipvsadm -R` produced the same table, according to `ipvsadm -S`. */
   readonly isEqual: boolean;
   /** Number of services plus destinations. */

@@ -8,7 +8,7 @@ const timing = (wallMs: number, cpuMs = wallMs) => ({ wallMs, cpuMs });
 function round(change: Partial<IpvsRound> = {}): IpvsRound {
   const unchanged = [timing(100, 90), timing(120, 110), timing(110, 100)];
   const whole = { program: timing(200), reconcile: timing(400), unchanged, restoreMs: 4000 };
-  return { ...whole, isEqual: true, lines: 11_000, ...change };
+  return { ...whole, fresh: { reconcileMs: 250, restoreMs: 3000 }, isEqual: true, lines: 11_000, ...change };
 }
 
 const late = (worstMs: number) => ({ samples: 100, medianMs: 0.5, worstMs });
@@ -41,6 +41,7 @@ describe('IPVS benchmark summary', () => {
       restoreMs: 4000,
       programRatio: 20,
       reconcileRatio: 10,
+      fresh: { reconcileMs: 250, restoreMs: 3000, ratio: 12 },
       unchangedMs: 110,
       unchangedCpuMs: 100,
     });
@@ -48,7 +49,7 @@ describe('IPVS benchmark summary', () => {
 
   it('evaluates the goals for programming and reconciliation', () => {
     expect(met({})).toEqual([true, true, true]);
-    expect(met({ rounds: [round({ restoreMs: 1999 })] })).toEqual([false, true, true]);
+    expect(met({ rounds: [round({ restoreMs: 3199 })] })).toEqual([false, true, true]);
     expect(met({ rounds: [round({ unchanged: [timing(150, 201)] })] })).toEqual([true, false, true]);
     expect(met({ rounds: [round(), round({ isEqual: false })] })).toEqual([true, true, false]);
   });

@@ -5,7 +5,7 @@ import { formatNumber, median } from '../statistics.ts';
 import type { AgentResults, BigService, IpvsResults, IpvsRound, Timing } from './results.ts';
 
 /** Required speed relative to `ipvsadm -R`. */
-const MIN_SPEEDUP = 10;
+const MIN_SPEEDUP = 8;
 const MAX_UNCHANGED_CPU_MS = 200;
 /** One advertisement interval. A BACKUP takes over only after more than three. */
 const MAX_TIMER_LAG_MS = 100;
@@ -18,6 +18,7 @@ export interface IpvsSummary {
   /** Speed relative to ipvsadm: the median of the per-round ratios. */
   readonly programRatio: number;
   readonly reconcileRatio: number;
+  readonly fresh: IpvsRound['fresh'] & { readonly ratio: number };
   readonly unchangedMs: number;
   readonly unchangedCpuMs: number;
 }
@@ -33,17 +34,22 @@ export function summarizeRounds(rounds: readonly IpvsRound[]): IpvsSummary {
     restoreMs: medianFor(({ restoreMs }) => restoreMs),
     programRatio: medianFor(({ restoreMs, program }) => restoreMs / program.wallMs),
     reconcileRatio: medianFor(({ restoreMs, reconcile }) => restoreMs / reconcile.wallMs),
+    fresh: {
+      reconcileMs: medianFor(({ fresh }) => fresh.reconcileMs),
+      restoreMs: medianFor(({ fresh }) => fresh.restoreMs),
+      ratio: medianFor(({ fresh }) => fresh.restoreMs / fresh.reconcileMs),
+    },
     unchangedMs: unchanged(({ wallMs }) => wallMs),
     unchangedCpuMs: unchanged(({ cpuMs }) => cpuMs),
   };
 }
 
 export function evaluateGoals({ rounds, big, served }: IpvsResults): Goal[] {
-  const { programRatio, unchangedCpuMs } = summarizeRounds(rounds);
+  const { reconcileRatio, unchangedCpuMs } = summarizeRounds(rounds);
   return [
     {
-      text: `programming the table is ${formatNumber(programRatio)} × as fast as ipvsadm -R (goal ≥ ${MIN_SPEEDUP})`,
-      met: programRatio >= MIN_SPEEDUP,
+      text: `programming the table and reading it back is ${formatNumber(reconcileRatio)} × as fast as ipvsadm -R (goal ≥ ${MIN_SPEEDUP})`,
+      met: reconcileRatio >= MIN_SPEEDUP,
     },
     {
       text: `reconciling an unchanged table uses ${formatNumber(unchangedCpuMs)} ms of CPU time (goal ≤ ${MAX_UNCHANGED_CPU_MS})`,

@@ -18,6 +18,12 @@ export function formatTables({ rounds, big, served }: IpvsResults): string {
       ms(summary.restoreMs),
       formatNumber(summary.reconcileRatio),
     ],
+    [
+      'the same with a newly loaded module',
+      ms(summary.fresh.reconcileMs),
+      ms(summary.fresh.restoreMs),
+      formatNumber(summary.fresh.ratio),
+    ],
     [`reconcile with no changes (${ms(summary.unchangedCpuMs)} of CPU time)`, ms(summary.unchangedMs)],
   ]);
   return [

@@ -1,4 +1,5 @@
 /** Measures how long `lvsctl maintain` waits after a realserver's last connection has ended. The peer is release 0.6.0. */
+
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,6 +12,7 @@ import { startLongLivedConnections, startRequests } from '../../../vm-lab/traffi
 import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
 import { formatGoal } from '../goal.ts';
 import { formatNumber, median } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const TOPOLOGY = resolve(ROOT, 'test/lab/situations/maintenance/dr-and-nat.yaml');
@@ -54,7 +56,7 @@ async function measure(lab: Lab, program: string, { service, url }: (typeof SERV
 }
 
 export async function benchMaintain() {
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: 'inherit' });
+  await buildThisTree();
   const [current, released] = [resolve(ROOT, 'bin/lvsctl'), await buildReleasedLvsctl('0.6.0')];
   const paths = getLabPaths('bench');
   try {

@@ -1,9 +1,9 @@
 /** Compares the memory of all processes of the agent with that of all processes of keepalived, as systemd runs them. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { execa } from 'execa';
 import { runScript } from '../../../vm-lab/exec.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
@@ -16,11 +16,11 @@ import type { Peer, Testbed } from '../failover/peer.ts';
 import { startNamespaceRealservers } from '../failover/realservers.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 const UNITS = { lvsctl: ['lvs-agent', 'lvs-vrrp'], keepalived: ['keepalived'] };
 const DEFAULTS = { seconds: 60 };
-const USAGE = `npm run bench -- memory [--seconds N] [--json]
+const USAGE = `npm run bench -- memory [--seconds N] [--release VERSION] [--json]
 Compares the memory of all processes of lvs-agent and of keepalived on the MASTER of a small cluster.
   --seconds  how long each program runs before it is measured (default ${DEFAULTS.seconds})`;
 
@@ -45,7 +45,7 @@ async function measure(testbed: Testbed, peer: Peer, seconds: number) {
 
 export async function benchMemory(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const paths = getLabPaths('bench');
   const folder = await mkdtemp(join(tmpdir(), 'lvsctl-bench-'));
   try {

@@ -2,6 +2,7 @@
  * Measures what a crash loses after the BACKUP has rebooted, beside keepalived, and what the resync of a large table
  * costs. `--only crash|size` selects one part, and `--entries` sets the size.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
@@ -24,6 +25,7 @@ import {
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
 import { formatGoal } from '../goal.ts';
 import { formatNumber } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 
 const TOPOLOGY = situationPath('resync/dr-and-nat');
 const DIRECTORS = ['lb1', 'lb2'];
@@ -105,7 +107,7 @@ export async function benchResync(args) {
   const parts = { crash: measureCrash, size: (lab) => measureSize(lab, Number(entries)) };
   if ((only !== undefined && !Object.hasOwn(parts, only)) || !/^[1-9]\d*$/.test(entries))
     throw new Error('usage: npm run bench -- resync [--only crash|size] [--entries COUNT]');
-  await execa('node', ['bin/build.ts'], { stdio: 'inherit' });
+  await buildThisTree();
   const paths = getLabPaths('bench');
   for (const part of only === undefined ? Object.keys(parts) : [only]) {
     try {

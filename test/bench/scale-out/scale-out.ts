@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { execa } from 'execa';
 import { runScript } from '../../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../../vm-lab/faults.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
@@ -17,6 +16,7 @@ import { lvsctl, topologyPath } from '../../lab/cluster-commands.ts';
 import { withEdited } from '../../lab/layout-commands.ts';
 import { DIRECTORS, openConnections, URL, VIP, waitForNextHops, withoutWeb1 } from '../../lab/scale-out/steps.ts';
 import { formatGoal } from '../goal.ts';
+import { buildThisTree } from '../subject.ts';
 
 const [IDLE, DOWNLOADS] = [300, 10];
 const INTERVAL_MS = 10;
@@ -125,7 +125,7 @@ async function measure(lab, site, change) {
 }
 
 export async function benchScaleOut() {
-  await execa('node', ['bin/build.ts'], { stdio: 'inherit' });
+  await buildThisTree();
   const paths = getLabPaths('bench');
   await stopLab(paths);
   await startLab(paths, { scaleOut: true });

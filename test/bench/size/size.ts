@@ -1,7 +1,8 @@
 /** Measures how the cost of a change and of the agent grows with the number of services, beside keepalived. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { execa } from 'execa';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
@@ -12,9 +13,9 @@ import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
 import { formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { median } from '../statistics.ts';
+import { buildThisTree } from '../subject.ts';
 import { measureSupervisor, timeAgentChanges, timeKeepalivedReloads } from './director.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 const FIRST_STEP = 100;
 /** Each round changes the scheduler of one service. The last round restores it. */
 const ROUNDS = ['rr', 'lc', 'wrr'];
@@ -103,7 +104,7 @@ export async function benchSize(args: readonly string[]): Promise<void> {
     console.error(USAGE);
     process.exit(5);
   }
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const [folder, paths] = [mkdtempSync(join(tmpdir(), 'lvsctl-bench-')), getLabPaths('bench')];
   try {
     const offline = await measureOfflineCommands(folder);

@@ -1,14 +1,13 @@
 /** Compares how the cost of VRRP grows with the number of instances in lvsctl and in keepalived. */
-import { resolve } from 'node:path';
-import { execa } from 'execa';
+
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { LargePair } from '../../netns/vrrp/large-pair.ts';
 import { formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
+import { buildThisTree } from '../subject.ts';
 import { measurePair, type PairResult } from './measure.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 const SIZES = [100, 250, 500, 1000];
 /** A larger size is not tried after this, so that the benchmark cannot saturate the machine. */
 const MAX_CPU_PERCENT = 40;
@@ -56,7 +55,7 @@ export async function benchVrrp(args: readonly string[]): Promise<void> {
     process.exit(5);
   }
   await ensureHostPackages(SILENT_PROGRESS);
-  await execa('node', ['bin/build.ts'], { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
+  await buildThisTree();
   const results: PairResult[] = [];
   for (const instances of [...SIZES.filter((size) => size < numbers.instances), numbers.instances]) {
     if (results.some(({ master, backup }) => Math.max(master.cpuPercent, backup.cpuPercent) > MAX_CPU_PERCENT)) {

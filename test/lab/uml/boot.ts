@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureImage } from '../../../vm-lab/image.ts';
 import { buildWorkaround, getWorkaroundPrefix } from '../../../vm-lab/large-register-state-workaround.ts';
+import { chooseProcessor } from '../../../vm-lab/processor-affinity.ts';
 import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
@@ -22,12 +23,14 @@ export async function runInUml(
   program: string,
   timeoutMs: number,
   programArgs: readonly string[] = [],
+  env: Readonly<Record<string, string>> = {},
 ): Promise<unknown> {
   const disk = await ensureImage(SILENT_PROGRESS);
   const folder = await mkdtemp('/dev/shm/uml-');
   const node = join('/host', ROOT, `node_modules/node-linux-${process.arch}/bin/node`);
   const steps = [
     'export PATH=/usr/sbin:/usr/bin:/sbin:/bin',
+    ...Object.entries(env).map(([name, value]) => `export ${name}=${value}`),
     'mount -t proc proc /proc',
     'mount -t sysfs sys /sys',
     'mount -t tmpfs tmp /tmp',
@@ -54,8 +57,8 @@ export async function runInUml(
   ];
   try {
     await buildWorkaround(folder);
-    const [file, ...words] = [...(await getWorkaroundPrefix(folder)), 'linux.uml', ...args];
-    const { all } = await execa(file, words, {
+    const pinning = ['--cpu-list', String(await chooseProcessor(folder, 'lb1'))];
+    const { all } = await execa('taskset', [...pinning, ...(await getWorkaroundPrefix(folder)), 'linux.uml', ...args], {
       all: true,
       reject: false,
       stdin: 'ignore',
