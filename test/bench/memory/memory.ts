@@ -59,7 +59,7 @@ export async function benchMemory(args: readonly string[]): Promise<void> {
     const theirs = await measure(testbed, keepalived, numbers.seconds);
     if (json) return console.log(JSON.stringify({ results: [ours, theirs] }));
     for (const { peer, processes, mib } of [ours, theirs]) {
-      console.log(`${peer}: ${formatNumber(mib)} MiB`);
+      console.log(`${peer}: ${mib.toFixed(1)} MiB`);
       for (const item of processes) console.log(`  ${item.unit}: ${item.program}, ${formatNumber(item.mib)} MiB`);
     }
     console.log(`lvs-agent uses ${formatNumber(ours.mib / theirs.mib)} × the memory of keepalived`);

@@ -107,8 +107,11 @@ export function listSandboxSettings(): string[] {
   return lines.filter((line) => !/^(#|Restart|RuntimeDirectory|StateDirectory|MemorySwapMax)/.test(line));
 }
 
-/** With a large table, the young generation would otherwise grow to 64 MB and stay there. */
-export const AGENT_NODE_OPTIONS = ['--max-semi-space-size=4'] as const;
+/**
+ * With a large table, the young generation would grow to 64 MB and stay there. The baseline compiler and each helper
+ * thread cost memory too, and the code that matters gets optimized without them.
+ */
+export const AGENT_NODE_OPTIONS = ['--max-semi-space-size=4', '--no-sparkplug', '--v8-pool-size=1'] as const;
 
 export function renderAgentUnit(isJitless: boolean): string {
   return `[Unit]
