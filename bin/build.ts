@@ -37,6 +37,14 @@ const lazyBuiltins: Plugin = {
   },
 };
 
+/** lvsctl does not use ssh2's HTTP agents. They would load `node:tls`, which parses all root certificates. */
+const withoutHttpAgents: Plugin = {
+  name: 'without-http-agents',
+  setup(bundler) {
+    bundler.onLoad({ filter: /ssh2\/lib\/http-agents\.js$/ }, () => ({ contents: 'module.exports = {};' }));
+  },
+};
+
 const sharedOptions: BuildOptions & { readonly metafile: true } = {
   absWorkingDir: ROOT,
   bundle: true,
@@ -51,7 +59,7 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
     // The Node.js build reads $LOG_TOKENS for every token, which is slow, and prints the file if the variable is set.
     yaml: resolve(ROOT, 'node_modules/yaml/browser/index.js'),
   },
-  plugins: [lazyBuiltins],
+  plugins: [lazyBuiltins, withoutHttpAgents],
   banner: { js: BANNER },
   outdir: 'dist',
   metafile: true,

@@ -58,11 +58,18 @@ function parseModuleRecord(record: string): RecordedShare['modules'] {
  * Reads the current values of all sysctls that lvsctl has set, as listed in the given sysctl file. The topology names
  * only the keys that it needs now, but lvsctl must also restore the keys of an earlier topology.
  */
-export const recordedSysctlsFact: Fact<string, Record<string, string>> = {
+export const recordedSysctlsFact: Fact<
+  { readonly file: string; readonly pathsAlreadyRead: readonly string[] },
+  Record<string, string>
+> = {
   name: 'recorded sysctls',
-  script: (file) => `[ ! -e ${quote(file)} ] || head -v /dev/null $(
+  script: ({ file, pathsAlreadyRead }) => `v=
+[ ! -e ${quote(file)} ] || for f in $(
   sed -n '/^#: was /{s/^#: was \\([^ ]*\\).*/\\1/;y|./|/.|;s|^|/proc/sys/|;p;}' ${quote(file)}
-) 2>/dev/null
+); do
+  case ${quote(` ${pathsAlreadyRead.join(' ')} `)} in *" $f "*) ;; *) v="$v $f" ;; esac
+done
+[ -z "$v" ] || head -v $v 2>/dev/null
 :`,
   parse: (printed) => parseSysctls(fileContentsFact.parse(printed)),
 };

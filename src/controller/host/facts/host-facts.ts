@@ -145,7 +145,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
       ...(agent ? [MEMINFO] : []),
       LOCK_SHELL_FILE,
     ]),
-    step(recordedSysctlsFact, query.sysctlFile),
+    step(recordedSysctlsFact, { file: query.sysctlFile, pathsAlreadyRead: query.sysctls.map(toSysctlPath) }),
     step(sysctlFilesFact, null),
     step(directorOwnerFact, query.agentConfigFiles),
     step(networkFact, query),
