@@ -15,6 +15,7 @@ import {
   NFT_BLOCK_TABLE,
 } from './block-scripts.ts';
 import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
+import { listWithNft, saveLegacyTable } from './firewall-listings.ts';
 import {
   buildIptablesScript,
   filterByFamily,
@@ -104,7 +105,7 @@ async function hasNftables(): Promise<boolean> {
 const nftables: Backend = {
   apply: async (rules) => toError('nft', await runProgram('nft', ['-f', '-'], buildNftScript(rules))),
   read: async () => {
-    const result = await runProgram('nft', ['-j', 'list', 'table', ...NFT_TABLE]);
+    const result = await listWithNft(['-j', 'list', 'table', ...NFT_TABLE]);
     if (result.status !== 0 && /No such file or directory/.test(result.stderr)) return [];
     const error = toError('nft', result);
     if (error !== undefined) throw error;
@@ -144,7 +145,7 @@ function createNftGroup<Rule>(
 }
 
 async function listNftRules(table: readonly string[], operation: string): Promise<string[]> {
-  const result = await runProgram('nft', ['-n', 'list', 'table', ...table]);
+  const result = await listWithNft(['-n', 'list', 'table', ...table]);
   if (result.status !== 0 && /No such file or directory/.test(result.stderr)) return [];
   const error = toError('nft', result, operation);
   if (error !== undefined) throw error;
@@ -282,7 +283,7 @@ async function readUsedTable(
 ): Promise<string | KernelError> {
   const names = await readFile(`/proc/net/${family === 4 ? 'ip' : 'ip6'}_tables_names`, 'utf8').catch(() => '');
   if (!names.split('\n').includes(table)) return '';
-  const result = await runProgram(`${program}-save`, ['-t', table]);
+  const result = await saveLegacyTable(family, program, table);
   return toError(program, result, operation) ?? result.stdout;
 }
 
