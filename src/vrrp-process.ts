@@ -74,7 +74,7 @@ const stop = startVrrpProcess(
   values,
   {
     ...timing,
-    onRate: (perSecond) => {
+    onAdvertRate: (perSecond) => {
       if (perSecond >= BUSY_ADVERTS_PER_SECOND) setBackgroundWork(true);
     },
     addresses,

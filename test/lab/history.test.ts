@@ -37,7 +37,8 @@ describe('plan and history', () => {
   });
 
   it('--service records the configuration that results', async () => {
-    await run(0, 'apply', BASE, '--service', 'http', '--yes');
+    const { stderr } = await run(0, 'apply', BASE, '--service', 'http', '--yes');
+    expect(stderr).toContain('~ service http: web2 weight 3 -> 1');
     const { entries } = JSON.parse((await run(0, 'history', BASE, '--json')).stdout);
     expect(entries[0]).toMatchObject({ id: '2', command: 'apply --service http', reconstructed: true });
     await expectAnswersFrom('web1 web2');

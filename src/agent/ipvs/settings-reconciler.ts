@@ -16,7 +16,7 @@ import type { FwmarkRule } from './table/fwmark-rules.ts';
 
 /**
  * How often the firewall marks, timeouts and sync daemons are reconciled. The interval is long because these settings
- * rarely change, and reading the firewall rules requires starting a program.
+ * rarely change, and reading the firewall rules can require starting a program.
  */
 const SETTINGS_INTERVAL_MS = 10_000;
 /**

@@ -144,7 +144,7 @@ export class NetlinkSocket {
    * @throws KernelError if the socket itself fails
    */
   batch(requests: readonly NetlinkRequest[], context: RequestContext): Acknowledgement[] {
-    const results = requests.map(() => DONE);
+    const results = requests.map(() => SUCCESS);
     if (requests.length === 0) return results;
     const marked = requests.map((request, index) => ({
       ...request,
@@ -245,15 +245,15 @@ function scanDumpDatagram(datagram: Uint8Array, sequence: number): DumpProgress 
       return {
         last: true,
         interrupted,
-        acknowledgement: message === undefined ? DONE : decodeAcknowledgement(message),
+        acknowledgement: message === undefined ? SUCCESS : decodeAcknowledgement(message),
       };
     }
-    if ((flags & NLM_F_MULTI) === 0) return { last: true, interrupted, acknowledgement: DONE };
+    if ((flags & NLM_F_MULTI) === 0) return { last: true, interrupted, acknowledgement: SUCCESS };
   }
-  return { last: false, interrupted, acknowledgement: DONE };
+  return { last: false, interrupted, acknowledgement: SUCCESS };
 }
 
-const DONE: Acknowledgement = { errno: 0, text: undefined };
+const SUCCESS: Acknowledgement = { errno: 0, text: undefined };
 
 function hasSameBytes(known: Uint8Array, datagram: Uint8Array): boolean {
   return known.length === datagram.length && Buffer.compare(known, datagram) === 0;

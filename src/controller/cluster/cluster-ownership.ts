@@ -54,7 +54,7 @@ export function withOwnerCheck(
 ): Connect {
   return async (host, options) => {
     const connection = await connect(host, options);
-    if (options?.checksOwner || !expected.directors.includes(host.name)) return connection;
+    if (options?.skipsOwnerCheck || !expected.directors.includes(host.name)) return connection;
     try {
       const conflict = findOwnerConflict(host.name, await readOwner(connection, options?.signal), expected);
       if (conflict !== null) onConflict(conflict);

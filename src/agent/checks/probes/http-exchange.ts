@@ -58,10 +58,13 @@ export function exchangeHttp(
     if (!isSettled) conclude(reader.end({ allowsShortBody: !body.mustMatch }));
   });
   stream.on('error', (error) => settle(formatSocketError(spec, error, attempt.stage)));
-  stream.write(getRequests(expected)(spec));
+  stream.write(getCachedRequest(expected)(spec));
 }
 
-const getRequests = memoize((expected: HttpExpectation) => memoize((spec: ProbeSpec) => formatRequest(spec, expected)));
+/** A check sends the same request to a realserver every time. */
+const getCachedRequest = memoize((expected: HttpExpectation) =>
+  memoize((spec: ProbeSpec) => formatRequest(spec, expected)),
+);
 
 function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
   if (ranges.some(([low, high]) => low <= status && status <= high)) return undefined;

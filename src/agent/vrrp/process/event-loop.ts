@@ -61,7 +61,7 @@ export interface LoopDependencies {
   /** Runs the callback after all pending kernel input has been read. */
   readonly afterInput: (fn: () => void) => void;
   /** Called for each configuration, with the advertisements per second of all its instances. */
-  readonly onRate?: (perSecond: number) => void;
+  readonly onAdvertRate?: (perSecond: number) => void;
   /** Content hash of the running release. */
   readonly release: string;
   /** Whether the kernel has refused real-time priority to this process. */
@@ -183,7 +183,9 @@ export class VrrpLoop {
     for (const part of [this.#authenticator, this.#receiver, this.#sockets]) part.rename(renames);
     this.#config = { config, self };
     this.#shortestIntervalMs = Math.min(...instances.map(({ advertIntervalMs }) => advertIntervalMs));
-    this.#dependencies.onRate?.(instances.reduce((sum, { advertIntervalMs }) => sum + 1000 / advertIntervalMs, 0));
+    this.#dependencies.onAdvertRate?.(
+      instances.reduce((sum, { advertIntervalMs }) => sum + 1000 / advertIntervalMs, 0),
+    );
     this.#vips = listAllVips(config);
     this.#ownAddresses = listOwnAddresses(host, this.#vips);
     this.#authenticator.configure(config, self);

@@ -194,7 +194,7 @@ export async function readCluster(
   release.catch(() => undefined);
   expectConfig(config);
   const readings = await readHosts(targets, {
-    connect: (host, connectOptions) => connect(host, { ...connectOptions, checksOwner: true }),
+    connect: (host, connectOptions) => connect(host, { ...connectOptions, skipsOwnerCheck: true }),
     release,
     recordsDigest: options.readsRecords ? sha256Hex : undefined,
   });

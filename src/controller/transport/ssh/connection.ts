@@ -120,7 +120,7 @@ export interface ConnectOptions {
    */
   readonly connectTimeoutMs?: number;
   /** Set if the caller itself checks which cluster a director serves, before it changes anything. */
-  readonly checksOwner?: true;
+  readonly skipsOwnerCheck?: true;
 }
 
 export interface RunOptions {

@@ -15,7 +15,7 @@ const descriptions = {
   rise: 'How many health check probes in a row must succeed before a failed realserver is marked up again.',
   flap_damping: 'Whether a realserver that fails again soon after it came up needs more than `rise` successful probes.',
   warmup:
-    'The maximum delay before the first run of a health check. The agent chooses a random delay up to this value.',
+    'The maximum delay before the first run of a health check. The agent chooses a random delay up to this value. `lvsctl apply` skips the delay, because it waits for the first results.',
 };
 
 /** Schema of `check_defaults`. */
