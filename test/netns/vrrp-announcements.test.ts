@@ -98,9 +98,12 @@ describe('a split brain', () => {
     const { atMs } = await healSplitBrain();
     const since = (): CapturedAnnouncement[] =>
       findAnnouncements(A.mac, VIP).filter((announcement) => announcement.atMs > atMs);
-    await waitUntil('both announcement rounds are sent', () => since().length >= 6);
+    await waitUntil('the first round is sent', () => since().length >= 3);
     const first = since()[0]?.atMs ?? 0;
-    expect(since()[3]?.atMs).toBeGreaterThan(first + 700);
+    const countLater = () => since().filter((announcement) => announcement.atMs > first + 700).length;
+    await waitUntil('the second round is sent', () => countLater() >= 3);
+    // If the loser's regular advertisement arrives first, the winner answers its final one with a fourth announcement.
+    expect(since().length - countLater()).toBeOneOf([3, 4]);
     const lastOfB = Math.max(...findAnnouncements(B.mac).map((announcement) => announcement.atMs));
     expect(lastOfB).toBeLessThan(first);
     expect([lan.hasAddress('a', VIP), lan.hasAddress('b', VIP)]).toEqual([true, false]);
