@@ -26,37 +26,38 @@ export interface UpOptions extends Partial<LabSettings> {
   readonly progress?: ProgressReporter;
   /** The machines to power on. @default all */
   readonly machines?: readonly Machine[];
+  /** Ends the start with the signal's reason. A package installation or image build runs until the process exits. */
+  readonly signal?: AbortSignal;
 }
 
 /**
  * Boots a lab and waits until every machine is ready. If the lab is already running, boots only the machines that are
  * off.
- * @throws LabError if the start fails; a partly created lab is removed
+ * @throws LabError if the start fails. A partly created lab is removed, also after an abort.
  */
 export async function startLab(paths: LabPaths, options: UpOptions): Promise<void> {
-  const { progress = SILENT_PROGRESS, machines: selected, ...chosen } = options;
+  const { progress = SILENT_PROGRESS, machines: selected, signal, ...chosen } = options;
   const settings = { ...DEFAULT_SETTINGS, ...chosen };
   validateSettings(settings);
   const machines = selected ?? listMachines(settings);
   for (const machine of machines) requireHost(settings, machine);
   const running = await findRunning(paths, settings);
   if (running !== undefined) {
-    await bootMachines(running, machines, progress);
+    await unlessAborted(bootMachines(running, machines, progress), signal);
     return;
   }
-  const packages = {
-    ...(settings.scaleOut && ROUTER_PACKAGES),
-    ...(settings.backend === 'uml' && (await listWorkaroundPackages())),
-  };
-  await ensureHostPackages(progress, packages, settings.backend);
-  await checkPrerequisites(settings.backend, machines);
-  const state = { ...settings, image: await ensureImage(progress, settings.backend) };
+  const state = await unlessAborted(prepareHost(settings, machines, progress), signal);
   await createLabDir(paths);
   try {
-    await bootMachines(await createLab(paths, state), machines, progress);
+    // The creation is not cut short, because it would go on to start processes and write files after the clean-up.
+    const lab = await createLab(paths, state);
+    signal?.throwIfAborted();
+    await unlessAborted(bootMachines(lab, machines, progress), signal);
     await writeLabState(paths, state);
   } catch (error) {
     await stopLab(paths);
+    // Ctrl-C in a terminal also ends the child processes, whose errors are then not the cause.
+    signal?.throwIfAborted();
     throw error;
   }
 }
@@ -66,8 +67,32 @@ export async function stopLab(paths: LabPaths): Promise<boolean> {
   const namespace = await findNamespace(paths);
   if (namespace !== undefined) await closeNamespace(namespace);
   const record = await readLabState(paths);
-  await rm(paths.folder, { recursive: true, force: true });
+  // After a failed start, the steps that ran beside the failed one may still create files.
+  await rm(paths.folder, { recursive: true, force: true, maxRetries: 5 });
   return namespace !== undefined || record !== undefined;
+}
+
+function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    if (signal?.aborted) reject(signal.reason);
+    signal?.addEventListener('abort', () => reject(signal.reason));
+    work.then(resolve, reject);
+  });
+}
+
+/** Installs the packages and builds the image that a lab needs. */
+async function prepareHost(
+  settings: LabSettings,
+  machines: readonly Machine[],
+  progress: ProgressReporter,
+): Promise<LabState> {
+  const packages = {
+    ...(settings.scaleOut && ROUTER_PACKAGES),
+    ...(settings.backend === 'uml' && (await listWorkaroundPackages())),
+  };
+  await ensureHostPackages(progress, packages, settings.backend);
+  await checkPrerequisites(settings.backend, machines);
+  return { ...settings, image: await ensureImage(progress, settings.backend) };
 }
 
 async function findRunning(paths: LabPaths, settings: LabSettings): Promise<Lab | undefined> {

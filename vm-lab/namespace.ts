@@ -108,6 +108,8 @@ export async function findLabProcesses(namespace: Namespace): Promise<number[]> 
 export async function closeNamespace(namespace: Namespace): Promise<void> {
   const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
   if (namespaceId === undefined) return;
+  // A holder that has only just started is still in our namespace, whose other processes are not the lab's.
+  if (namespaceId === (await readlink('/proc/self/ns/user'))) return sendSignal(namespace.pid, 'SIGKILL');
   for (let waitedMs = 0; waitedMs < 10_000; waitedMs += 20) {
     const alive = await findProcessesInNamespace(namespaceId);
     if (alive.length === 0) return;

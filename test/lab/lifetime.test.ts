@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { access, readdir, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { run } from '../../vm-lab/exec.ts';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
@@ -85,9 +85,14 @@ it('shuts down a lab whose `lab up` was killed during boot', async () => {
   await expectNothingLeft(pids);
 });
 
-it('removes a partly started lab when `lab up` is interrupted', async () => {
+it.each([
+  ['its folder', () => exists(other.folder)],
+  ['its namespace', () => findNamespace(other)],
+  ['its SSH settings', () => exists(other.inventory)],
+  ['a virtual machine', async () => (await findProcessesUsing(other.folder)).some((line) => line.includes('ubd0'))],
+])('removes a partly started lab when `lab up` is interrupted after it has created %s', async (_, isCreated) => {
   const booting = spawn(process.execPath, [CLI, 'lab', 'up', '--name', other.name], { stdio: 'ignore' });
-  await eventually(async () => await findNamespace(other), Boolean, 60_000);
+  await vi.waitUntil(isCreated, { interval: 1, timeout: 60_000 });
   const ended = new Promise((done) => booting.on('close', done));
   booting.kill('SIGINT');
   expect(await ended).toBe(130);

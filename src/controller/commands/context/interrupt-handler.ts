@@ -63,3 +63,15 @@ export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise
     for (const name of signals) process.off(name, abort);
   }
 }
+
+/** Returns a signal that aborts on Ctrl-C or SIGTERM, for work that must clean up before lvsctl exits with code 130. */
+export function createInterruptSignal(): AbortSignal {
+  const controller = new AbortController();
+  const abort = () => {
+    process.exitCode = EXIT.interrupted;
+    controller.abort();
+  };
+  // With `once`, a signal would have no handler left, and the execa library would raise it again.
+  process.on('SIGINT', abort).on('SIGTERM', abort);
+  return controller.signal;
+}

@@ -13,16 +13,16 @@ import {
   parseMachine,
 } from '../../../../vm-lab/hosts-and-addresses.ts';
 import { LabError } from '../../../../vm-lab/lab-error.ts';
-import { getLabPaths, type LabPaths } from '../../../../vm-lab/lab-paths.ts';
+import { getLabPaths } from '../../../../vm-lab/lab-paths.ts';
 import { BACKENDS, type LabSettings, requireHost } from '../../../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../../../vm-lab/lifecycle.ts';
 import { openLab } from '../../../../vm-lab/open-running-lab.ts';
-import { readLabState } from '../../../../vm-lab/running-lab-state-file.ts';
 import { type HostStatus, type LabStatus, readLabStatus } from '../../../../vm-lab/status.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress } from '../../output/progress.ts';
 import { formatTable } from '../../output/table.ts';
+import { createInterruptSignal } from '../context/interrupt-handler.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { faultCommand } from './fault-command.ts';
 
@@ -102,33 +102,17 @@ async function labUp(options: LabUpOptions, command: Command): Promise<void> {
     update: (subject: string, what: string) => progress.doing(subject, what),
     done: (subject: string, what: string) => progress.done(subject, what, 'good'),
   };
-  const paths = getLabPaths(name);
-  // Keep the signal handlers installed (`on`, not `once`). If a signal has no handler left, the execa library raises it
-  // again.
-  process.on('SIGINT', () => abortLabUp(paths)).on('SIGTERM', () => abortLabUp(paths));
+  const signal = createInterruptSignal();
+  const settings = { profile, backend, kvm, selinux, scaleOut };
   try {
-    await startLab(paths, {
-      profile,
-      backend,
-      kvm,
-      selinux,
-      scaleOut,
-      machines: [...new Set(machines)],
-      progress: reporter,
-    });
+    await startLab(getLabPaths(name), { ...settings, machines: [...new Set(machines)], progress: reporter, signal });
+  } catch (error) {
+    if (error !== signal.reason) throw error;
   } finally {
     progress.end();
   }
+  if (signal.aborted) process.exit(EXIT.interrupted);
   printStatusTable(output, await readLabStatus(await openLab(name)));
-}
-
-/** Handles Ctrl-C while the lab boots. A partly created lab is removed, but a lab that was already running is kept. */
-function abortLabUp(paths: LabPaths): void {
-  const undo = async () => {
-    if ((await readLabState(paths)) === undefined) await stopLab(paths);
-    process.exit(EXIT.interrupted);
-  };
-  undo().catch(() => process.exit(EXIT.unexpected));
 }
 
 async function labDown({ name }: LabNameOption, command: Command): Promise<void> {

@@ -19,6 +19,7 @@ import { type Lab, openLab } from '../../../../vm-lab/open-running-lab.ts';
 import { parseDurationMs, parsePercent } from '../../../../vm-lab/parse-units.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';
+import { createInterruptSignal } from '../context/interrupt-handler.ts';
 import { createYesOption } from '../context/yes-option.ts';
 
 interface Fault {
@@ -128,18 +129,4 @@ async function labFault(what: string, words: string[], { name }: { name?: string
   if (host !== undefined) requireHost(lab, parseHost(host));
   await fault.inject(lab, ...words);
   createOutput(command.optsWithGlobals()).document({ fault: what, words });
-}
-
-/**
- * Returns a signal that aborts on Ctrl-C. A fault that pauses a virtual machine uses this signal to resume the machine
- * before lvsctl exits.
- */
-function createInterruptSignal(): AbortSignal {
-  const controller = new AbortController();
-  const abort = () => {
-    process.exitCode = EXIT.interrupted;
-    controller.abort();
-  };
-  process.on('SIGINT', abort).on('SIGTERM', abort);
-  return controller.signal;
 }
