@@ -142,6 +142,7 @@ export class ApplyVerifier {
     };
     const state = await verifyCluster(this.access, {
       paths: false,
+      awaitsChecksOn: director,
       isAwaited: (finding, { views }) =>
         finding.severity === 'not-verified'
           ? finding.director === director

@@ -8,8 +8,10 @@ import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { memoize } from '../../../model/memoize.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { indexServices } from './service-lookup.ts';
+import { isComingUp } from './service-state.ts';
 import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 import { showsMissingApplication } from './verdict.ts';
@@ -113,8 +115,8 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   const wasUnusable = inService.some((earlier) =>
     hasCode(earlier, 'state.no_healthy_realserver', 'state.table_not_programmed'),
   );
-  if (references.length === 0 || wasUnusable) return false;
-  if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return true;
+  if (references.length === 0 || (wasUnusable && !wasRecovering(baseline, references, previous.name))) return false;
+  if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return !wasUnusable;
   const realserver = findPreviousRealserver(previous, service, finding.realserver);
   const ofRealserver = inService.filter((earlier) => earlier.realserver === null || earlier.realserver === realserver);
   // A new realserver that fails its check gets no traffic, so it makes nothing worse.
@@ -123,10 +125,22 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   if (ofRealserver.some(({ code, severity }) => code.startsWith('path.') && severity === 'failure')) return false;
   // If the path could not be probed before and has not changed, the new configuration is not the cause.
   const wasUntested =
+    wasUnusable ||
     listEarlier(null).some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
     ofRealserver.some(({ code }) => code === 'path.probe_skipped');
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
 }
+
+/** Whether checks of the service were passing again, so that a new failure is not the old fault. */
+function wasRecovering({ views }: Baseline, directors: readonly string[], service: string): boolean {
+  return views.some(
+    ({ director, state }) => directors.includes(director) && state !== null && listRecovering(state).has(service),
+  );
+}
+
+const listRecovering = memoize(
+  ({ checks }: AgentState) => new Set(checks.filter(isComingUp).map(({ service }) => service)),
+);
 
 /**
  * Whether a service that had its addresses before the change has lost one. An address that the change introduces does

@@ -123,6 +123,19 @@ function verifyHealth(
   return [createStateFinding('state.no_healthy_realserver', subject, message), ...findings];
 }
 
+/** Whether a check that has inherited the verdict `down` passes, but has not yet reached `rise`. */
+export function isComingUp({ verdict, latencyMs, lastError }: CheckState): boolean {
+  return verdict === 'down' && lastError === null && latencyMs !== null;
+}
+
+export function describeCheckComingUp(
+  director: string,
+  { service, realserver, check }: CheckState,
+): VerificationFinding {
+  const message = `check ${check} of ${realserver} has not yet passed often enough on ${director}`;
+  return createStateFinding('state.check_pending', { director, service, realserver }, message);
+}
+
 function isFailing({ verdict, lastError }: CheckState): boolean {
   return verdict === 'down' && lastError !== null;
 }

@@ -14,6 +14,7 @@ import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { toFinding } from './path-finding.ts';
 import { type PathSample, samplePaths } from './path-sample.ts';
 import { type PathVerificationOptions, selectPaths, verifyHandshakes, verifyPaths } from './path-verification.ts';
+import { describeCheckComingUp, isComingUp } from './service-state.ts';
 import { createSettleTimes } from './settle-times.ts';
 import { hasCode, isNotice } from './state-finding.ts';
 import { type Verification, verifyState } from './state-verification.ts';
@@ -41,6 +42,8 @@ export interface VerificationOptions {
   readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
   /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
   readonly awaitsRecovery?: boolean;
+  /** The director on which to wait for realservers that are coming up, because their paths cannot be probed before. */
+  readonly awaitsChecksOn?: string;
   readonly onWait?: (finding: VerificationFinding) => void;
 }
 
@@ -94,7 +97,7 @@ export async function verifyClusterPaths(
 
 async function waitUntilSettled(access: ClusterAccess, options: VerificationOptions): Promise<Verification> {
   const { config, signal, time = SYSTEM_POLL_CLOCK } = access;
-  const { isAwaited = () => true, awaitsRecovery = false, onWait } = options;
+  const { isAwaited = () => true, awaitsRecovery = false, awaitsChecksOn, onWait } = options;
   const getSettleMs = createSettleTimes(config, awaitsRecovery);
   const firstSeenMs = new Map<string, number>();
   const hurried = new Set<string>();
@@ -103,7 +106,7 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
     signal?.throwIfAborted();
     const state = { findings: verifyState(config, views).filter((finding) => !isNotice(finding)), views };
     // Each finding code has its own timeout, because one finding can follow another: a failed check, then a FAULT.
-    const unsettled = state.findings.filter((finding) => {
+    const unsettled = [...state.findings, ...findChecksComingUp(views, awaitsChecksOn)].filter((finding) => {
       const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
       if (time.now() - sinceMs >= getSettleMs(finding) || !isAwaited(finding, state)) return false;
       firstSeenMs.set(finding.code, sinceMs);
@@ -122,6 +125,11 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
   return (
     await pollUntil({ time, intervalMs: POLL_MS, timeoutMs: Infinity, read, isDone: ({ isSettled }) => isSettled })
   ).state;
+}
+
+function findChecksComingUp(views: readonly DirectorView[], director: string | undefined): VerificationFinding[] {
+  const view = views.find((candidate) => candidate.director === director);
+  return view?.state?.checks.filter(isComingUp).map((check) => describeCheckComingUp(view.director, check)) ?? [];
 }
 
 /** Reads the state of every director in the configuration. */

@@ -118,6 +118,66 @@ describe('a change that breaks a check', { timeout: 60_000 }, () => {
   });
 });
 
+describe('a BACKUP whose checks are coming up', { timeout: 60_000 }, () => {
+  /** Makes checks that pass count as down, until the state has been read that many times. */
+  function delayRise(host, reads, realservers = ['web1', 'web2']) {
+    const rising = host.state.checks.filter(
+      (check) => check.verdict === 'up' && realservers.includes(check.realserver),
+    );
+    const ownDestinations = host.state.ipvs.services
+      .flatMap(({ destinations }) => destinations)
+      .filter(({ name }) => rising.some(({ realserver }) => realserver === name));
+    for (const destination of ownDestinations) destination.weight = 0;
+    for (const check of rising) {
+      let left = reads;
+      check.verdict = 'down';
+      Object.defineProperty(check, 'toJSON', {
+        value: () => {
+          if (left-- === 0) {
+            check.verdict = 'up';
+            for (const destination of ownDestinations) destination.weight = 1;
+          }
+          return { ...check };
+        },
+      });
+    }
+  }
+
+  function delayRiseAfterUpdates(host, reads, realservers?) {
+    const { onConfig } = host;
+    host.onConfig = (config) => {
+      onConfig(config);
+      delayRise(host, reads, realservers);
+    };
+  }
+
+  it('keeps a broken check from the MASTER', async () => {
+    const { lb2, apply } = await startCluster();
+    delayRise(lb2, Infinity);
+    expect((await apply(TYPO)).verification?.restored).toEqual(['lb2']);
+  });
+
+  it.each([[['web2']], [['web1', 'web2']]])('keeps a wrong RIP from the MASTER while %j come up', async (rising) => {
+    const { cluster, lb2, running, apply } = await startCluster();
+    delayRise(lb2, Infinity, rising);
+    delayRiseAfterUpdates(lb2, 20, ['web2']);
+    const finding = { code: 'path.probe_failed', instance: null, service: 'http', realserver: 'web2', hints: [] };
+    cluster.testPaths = async ({ directors }) =>
+      directors
+        .filter((director) => JSON.stringify(running.get(director)).includes('10.77.1.23'))
+        .filter((director) => cluster.host(director).state.checks.every(({ verdict }) => verdict === 'up'))
+        .map((director) => ({ ...finding, severity: 'failure', director, message: 'no response from 10.77.1.23' }));
+    expect((await apply(SHOP.replace('10.77.1.22', '10.77.1.23'))).verification?.restored).toEqual(['lb2']);
+  });
+
+  it('does not stop a good change, even if the checks need longer than lvsctl waits', async () => {
+    const { lb2, apply } = await startCluster();
+    delayRise(lb2, Infinity);
+    delayRiseAfterUpdates(lb2, Infinity);
+    expect((await apply(REWEIGHTED)).ended).toBe('done');
+  });
+});
+
 describe('the verification of an apply', { timeout: 60_000 }, () => {
   it('undoes a change after which a path fails, such as a wrong RIP', async () => {
     const { cluster, running, apply } = await startCluster();
