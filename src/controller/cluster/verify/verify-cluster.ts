@@ -42,7 +42,7 @@ export interface VerificationOptions {
   readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
   /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
   readonly awaitsRecovery?: boolean;
-  /** The director on which to wait for realservers that are coming up, because their paths cannot be probed before. */
+  /** The director on which to wait for checks that are coming up. The agent probes no realserver that is down. */
   readonly awaitsChecksOn?: string;
   readonly onWait?: (finding: VerificationFinding) => void;
 }
