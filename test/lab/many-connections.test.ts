@@ -122,12 +122,21 @@ describe('a director that is too slow', () => {
   });
 
   it('is reported by doctor if it drops sync messages', LONG, async () => {
-    // The smallest socket buffer overflows at once. It takes effect when the agent starts the daemon again.
+    // The smallest socket buffer holds two messages. It takes effect when the agent starts the daemon again.
     await sh(lab(), 'lb1', 'sysctl -qw net.ipv4.vs.sync_sock_size=1 && ipvsadm --stop-daemon backup');
     await expect.poll(() => sh(lab(), 'lb1', 'ipvsadm -L --daemon'), WAIT).toContain('backup');
     await sh(lab(), 'lb1', 'sysctl -qw net.ipv4.vs.sync_sock_size=4194304');
     const args = ['10.77.2.23', '61', 'nat', '10.77.1.101', '8080', '10.77.2.21', '0', '50000'];
+    const countDrops = async () => Number((await sh(lab(), 'lb1', 'ss -Huam sport = 8848')).match(/,d(\d+)\)/)[1]);
+    // On an idle director, the daemon keeps up even with this buffer.
+    await sh(lab(), 'lb1', 'renice 19 $(pgrep ipvs-b); systemd-run -q -u busy timeout 60 sha1sum /dev/zero');
     await runOn(lab(), 'web3', ['python3', '-', ...args], readProgram('fill-table'));
-    expect(await runLogged(lab(), file, ['doctor'])).toMatch(/lb1 has dropped \d+ connection sync messages/);
+    await sh(lab(), 'lb1', 'systemctl stop busy');
+    const drops = await countDrops();
+    const report = await runLogged(lab(), file, ['doctor']);
+    const reported = Number(report.match(/lb1 has dropped (\d+) connection sync messages/)?.[1]);
+    expect(drops).toBeGreaterThan(10);
+    expect(reported, report).toBeGreaterThanOrEqual(drops);
+    expect(reported).toBeLessThanOrEqual(await countDrops());
   });
 });
