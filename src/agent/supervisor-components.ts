@@ -139,6 +139,7 @@ export class Components {
     this.restraints = this.#createRestraints(options);
     this.refusalGuard = new RefusalGuard({
       ...options,
+      config,
       reports: () => this.vrrpClient.instances,
       isUnproven: (instance) => this.restraints.isUnproven(instance),
       failsAllChecks: () => prober.failsAll,

@@ -99,7 +99,9 @@ describe('a director that returns', () => {
     await waitForMaster(serving);
     const transitions = await countTransitions(serving);
     const countLost = await openIdleConnections(lab(), URLS, 10);
-    const busy = Object.values(URLS).map((url) => startLongLivedConnections(lab(), url, { freshSource: true }));
+    // With frequent requests, a NAT realserver still has replies to repeat when its gateway changes.
+    const plan = { everyMs: winsArpRace ? 100 : 1_000, freshSource: true };
+    const busy = Object.values(URLS).map((url) => startLongLivedConnections(lab(), url, plan));
     // A request that `away` ignores is repeated by TCP after 1 and 3 seconds.
     const timeoutMs = winsArpRace ? 5_000 : 900;
     const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs, freshSource: true });
@@ -114,10 +116,14 @@ describe('a director that returns', () => {
     expect(await countTransitions(serving)).toEqual(transitions);
   }
 
-  /** The worst timing: the director's ARP replies win, and the next advertisement is a whole interval away. */
+  /** The worst timing: the director's ARP replies win, and it learns no role or connection for a whole interval. */
   async function healAndWinArpRace(director) {
     const onBoth = (command) => Promise.all(['lb1', 'lb2'].map((host) => sh(lab(), host, command)));
-    await onBoth('iptables-legacy -I INPUT -p 112 -j DROP');
+    const changeRules = (action) =>
+      ['112', 'tcp --dport 8112', 'udp --dport 8848']
+        .map((match) => `iptables-legacy ${action} INPUT -p ${match} -j DROP`)
+        .join('; ');
+    await onBoth(changeRules('-I'));
     for (const [host, device, addresses] of [
       ['web1', 'eth2', ['10.77.2.1']],
       ['client', 'eth1', ['10.77.1.140', '10.77.1.141']],
@@ -127,7 +133,7 @@ describe('a director that returns', () => {
       await sh(lab(), host, pins.join('; '));
     }
     await heal(lab(), director);
-    await onBoth('sleep 1; iptables-legacy -D INPUT -p 112 -j DROP');
+    await onBoth(`sleep 1; ${changeRules('-D')}`);
   }
 
   it('resets no connection after it was cut off as the BACKUP with the lower priority', LONG, async () => {
@@ -161,7 +167,7 @@ describe('a director that returns', () => {
     };
     await expectNoLoss('lb1', isTimeToForward, { winsArpRace: true });
     expect(await sh(lab(), 'web1', 'ip neigh show 10.77.2.1')).toContain(await readMac('lb2', 'eth2'));
-    await expect.poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT).not.toContain('LVS-AGENT-REFUSAL');
+    await expect.poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT).not.toMatch(/LVS-AGENT-(REFUSAL|REPLY)/);
   });
 
   it('does so too if it was cut off as the BACKUP with the higher priority', LONG, async () => {

@@ -7,20 +7,23 @@ import { startFirewalledDirector } from './firewall/firewalled-director.ts';
 const PROGRAM = [process.execPath, `${import.meta.dirname}/firewall/refusal-program.ts`].map(quote).join(' ');
 /** The answers of an open TCP port, a closed TCP port and a closed UDP port. */
 const [NORMAL, GUARDED] = ['served refused refused', 'served silent silent'];
+/** The realserver behind the director has no open port. */
+const UNGUARDED = [NORMAL, NORMAL, NORMAL, 'refused refused refused', NORMAL];
 
 describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER', () => {
   it.for(['nftables', 'iptables-legacy'])(
-    'drop only the refusals from its VIPs with %s',
+    'drop only the refusals from its VIPs and the replies from the ports of realservers with %s',
     { timeout: 300_000 },
     async (backend, { expect, onTestFinished }) => {
       const director = await startFirewalledDirector();
       onTestFinished(director.stop);
       if (backend !== 'nftables') await director.sh('rm /usr/sbin/nft');
       expect(JSON.parse((await director.sh(PROGRAM)).replace('RESULT ', ''))).toEqual({
-        isInstalled: true,
-        guarded: [GUARDED, GUARDED, NORMAL],
-        restarted: [NORMAL, NORMAL, NORMAL],
-        destroyed: [NORMAL, NORMAL, NORMAL],
+        isInstalled: [true, true],
+        guarded: [GUARDED, GUARDED, NORMAL, 'silent refused refused', 'silent refused refused'],
+        localCheck: 'served',
+        restarted: UNGUARDED,
+        destroyed: UNGUARDED,
       });
     },
   );

@@ -3,12 +3,19 @@
  * answers ARP beside the MASTER that serves them, but knows none of their connections and has no healthy realserver.
  * Without a refusal, a client repeats its packet, which then reaches the other MASTER.
  *
+ * As a NAT gateway, it would also forward the replies of those connections with the realserver's address. A client
+ * answers such a packet with a reset, which ends the connection if the client can reach the realserver.
+ *
  * The health checks must fail too: after a real crash, the client of a lost connection needs the reset.
  */
 import { type Address, parseAddress } from '../../model/address.ts';
+import type { Config } from '../../model/config/config.ts';
+import { getTranslatedPort } from '../../model/config/listener-checks.ts';
+import { hasSeveralPorts } from '../../model/config/listeners.ts';
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { Clock } from '../kernel/clock.ts';
-import type { Firewall, Refusal } from '../kernel/firewall.ts';
+import type { Firewall, Refusal, ReplySource } from '../kernel/firewall.ts';
 import { ListedRules } from '../kernel/listed-rules.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
@@ -20,7 +27,8 @@ const RETRY_MS = 10_000;
 export interface RefusalGuardOptions {
   readonly clock: Clock;
   readonly journal: Journal;
-  readonly firewall: Pick<Firewall, 'refusals'>;
+  readonly firewall: Pick<Firewall, 'refusals' | 'untranslatedReplies'>;
+  readonly config: () => Config | null;
   readonly reports: () => readonly InstanceReport[];
   /** True if the instance has no sign yet that it can reach the network. */
   readonly isUnproven: (instance: string) => boolean;
@@ -30,7 +38,8 @@ export interface RefusalGuardOptions {
 
 export class RefusalGuard {
   readonly #options: RefusalGuardOptions;
-  readonly #rules: ListedRules<Refusal>;
+  readonly #refusalRules: ListedRules<Refusal>;
+  readonly #replyRules: ListedRules<ReplySource>;
   readonly #mutex = createSemaphore(1);
   #cutOffAtMs = Number.NEGATIVE_INFINITY;
   #error: string | null = null;
@@ -41,7 +50,8 @@ export class RefusalGuard {
 
   constructor(options: RefusalGuardOptions) {
     this.#options = options;
-    this.#rules = new ListedRules(options.firewall.refusals);
+    this.#refusalRules = new ListedRules(options.firewall.refusals);
+    this.#replyRules = new ListedRules(options.firewall.untranslatedReplies);
   }
 
   get alarms(): string[] {
@@ -68,17 +78,40 @@ export class RefusalGuard {
   }
 
   #write(vips: readonly Address[]): Promise<void> {
-    const { clock, journal } = this.#options;
+    const { clock, journal, config } = this.#options;
     const refusals = vips.flatMap((vip) => (['reset', 'unreachable'] as const).map((kind) => ({ vip, kind })));
+    const sources = vips.length === 0 ? [] : listReplySources(config()?.services ?? []);
     [this.#written, this.#retryAtMs] = [vips.join(), clock.now() + RETRY_MS];
     return this.#mutex.run(async () => {
-      const error = await this.#rules.reconcile(refusals).then(
-        () => null,
-        ({ message }: Error) => message,
-      );
+      const errors = [await tryReconcile(this.#refusalRules, refusals), await tryReconcile(this.#replyRules, sources)];
+      const error = errors.find((message) => message !== null) ?? null;
       if (error !== null && error !== this.#error)
         journal.log('warning', 'vrrp.refusal_rules_failed', `${error}; the agent will retry`);
       this.#error = error;
     });
   }
+}
+
+/** @returns the error message, or null */
+function tryReconcile<Rule>(rules: ListedRules<Rule>, desired: readonly Rule[]): Promise<string | null> {
+  return rules.reconcile(desired).then(
+    () => null,
+    ({ message }: Error) => message,
+  );
+}
+
+/**
+ * Port ranges are left out, because they can include the source ports of the realserver's own connections. UDP has no
+ * connection to reset.
+ */
+function listReplySources(services: readonly ServiceConfig[]): ReplySource[] {
+  const sources = new Map<string, ReplySource>();
+  for (const service of services.filter(({ mode }) => mode === 'nat'))
+    for (const listener of service.listen.filter(({ protocol }) => protocol !== 'udp'))
+      for (const destination of service.realservers) {
+        const [{ address }, { protocol }] = [destination, listener];
+        const port = getTranslatedPort(service, destination) ?? (hasSeveralPorts(listener) ? null : listener.port);
+        if (port !== null) sources.set(`${protocol} ${address} ${port}`, { address, protocol, port });
+      }
+  return [...sources.values()];
 }

@@ -45,6 +45,9 @@ export interface Refusal {
   readonly kind: 'reset' | 'unreachable';
 }
 
+/** The address and port from which a NAT realserver replies. */
+export type ReplySource = Pick<MarkRule, 'address' | 'protocol' | 'port'>;
+
 export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
@@ -67,6 +70,8 @@ export interface Firewall {
   readonly untracked: RuleGroup<ListenerMatch>;
   /** The rules that keep a MASTER that is cut off from refusing clients. */
   readonly refusals: RuleGroup<Refusal>;
+  /** The rules that keep such a MASTER from forwarding the NAT replies that IPVS has not translated. */
+  readonly untranslatedReplies: RuleGroup<ReplySource>;
 }
 
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {

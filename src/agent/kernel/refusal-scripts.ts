@@ -1,14 +1,20 @@
 /**
- * Formats the rules that drop the refusals that a director sends from a VIP: the TCP reset for an unknown connection,
- * and the ICMP error for a service without realservers. Forwarded packets do not match. Does no I/O.
+ * Formats the rules of a MASTER that may be cut off (failover/refusal-guard.ts). Does no I/O.
+ *
+ * - The refusal rules drop what the director itself sends from a VIP: the TCP reset for an unknown connection, and the
+ *   ICMP error for a service without realservers.
+ * - The reply rules drop what leaves the director from a NAT realserver's port. They run after IPVS, so the replies of
+ *   known connections are already from the VIP. The health checks of a local realserver use `lo`, and must get through.
  */
 import { getFamily } from '../../model/address.ts';
-import type { Refusal } from './firewall.ts';
+import type { Refusal, ReplySource } from './firewall.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
 import { buildNftTableScript } from './nftables-rules.ts';
 
 export const NFT_REFUSAL_TABLE = ['inet', 'lvs_agent_refusal'] as const;
 export const IPTABLES_REFUSAL_CHAIN: IptablesChain = { table: 'mangle', hook: 'OUTPUT', name: 'LVS-AGENT-REFUSAL' };
+export const NFT_REPLY_TABLE = ['inet', 'lvs_agent_reply'] as const;
+export const IPTABLES_REPLY_CHAIN: IptablesChain = { table: 'mangle', hook: 'POSTROUTING', name: 'LVS-AGENT-REPLY' };
 
 export function buildNftRefusalScript(refusals: readonly Refusal[]): string {
   const rules = refusals.map(({ vip, kind }) => {
@@ -30,4 +36,19 @@ export function buildIptablesRefusalScript(refusals: readonly Refusal[], saved: 
     return `-s ${vip} -p ${match} -j DROP`;
   });
   return buildChainScript(IPTABLES_REFUSAL_CHAIN, rules, saved);
+}
+
+export function buildNftReplyScript(sources: readonly ReplySource[]): string {
+  const rules = sources.map(({ address, protocol, port }) => {
+    const ip = getFamily(address) === 4 ? 'ip' : 'ip6';
+    return `oifname != "lo" ${ip} saddr ${address} ${protocol} sport ${port} drop`;
+  });
+  return buildNftTableScript(NFT_REPLY_TABLE, { type: 'filter', hook: 'postrouting', priority: -150 }, rules);
+}
+
+export function buildIptablesReplyScript(sources: readonly ReplySource[], saved: string): string | undefined {
+  const rules = sources.map(
+    ({ address, protocol, port }) => `-s ${address} ! -o lo -p ${protocol} --sport ${port} -j DROP`,
+  );
+  return buildChainScript(IPTABLES_REPLY_CHAIN, rules, saved);
 }

@@ -34,9 +34,13 @@ import {
 } from './notrack-scripts.ts';
 import {
   buildIptablesRefusalScript,
+  buildIptablesReplyScript,
   buildNftRefusalScript,
+  buildNftReplyScript,
   IPTABLES_REFUSAL_CHAIN,
+  IPTABLES_REPLY_CHAIN,
   NFT_REFUSAL_TABLE,
+  NFT_REPLY_TABLE,
 } from './refusal-scripts.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
 import { buildIptablesNatScript, buildNftNatScript, getNftNatTable, IPTABLES_NAT_CHAIN } from './source-nat-scripts.ts';
@@ -54,7 +58,7 @@ const BLOCK_OPERATION = 'manage the rules for blocked clients with';
 const NOTRACK_OPERATION = 'exempt DR and TUN services from connection tracking with';
 const REFUSAL_OPERATION = 'manage the rules for a cut-off MASTER with';
 
-interface Backend extends Pick<Firewall, 'sourceNat' | 'blocks' | 'syncEchoes' | 'untracked' | 'refusals'> {
+interface Backend extends Omit<Firewall, 'apply' | 'read' | 'hasExactly'> {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
   /**
    * Returns the rules in order. An undefined item stands for a rule that another program added.
@@ -78,6 +82,7 @@ export function openFirewall(): Firewall {
     syncEchoes: deferGroup(async () => (await backend()).syncEchoes),
     untracked: deferGroup(async () => (await backend()).untracked),
     refusals: deferGroup(async () => (await backend()).refusals),
+    untranslatedReplies: deferGroup(async () => (await backend()).untranslatedReplies),
   };
 }
 
@@ -129,6 +134,7 @@ const nftables: Backend = {
   syncEchoes: createNftGroup(NFT_ECHO_TABLE, ECHO_OPERATION, buildNftEchoScript),
   untracked: createNftGroup(NFT_NOTRACK_TABLE, NOTRACK_OPERATION, buildNftNotrackScript),
   refusals: createNftGroup(NFT_REFUSAL_TABLE, REFUSAL_OPERATION, buildNftRefusalScript),
+  untranslatedReplies: createNftGroup(NFT_REPLY_TABLE, REFUSAL_OPERATION, buildNftReplyScript),
 };
 
 /** Returns a group that has a table of its own, with one line for each rule. */
@@ -210,6 +216,12 @@ function openIptables(): Backend {
     ),
     refusals: createIptablesGroup(IPTABLES_REFUSAL_CHAIN, REFUSAL_OPERATION, buildIptablesRefusalScript, ({ vip }) =>
       getFamily(vip),
+    ),
+    untranslatedReplies: createIptablesGroup(
+      IPTABLES_REPLY_CHAIN,
+      REFUSAL_OPERATION,
+      buildIptablesReplyScript,
+      ({ address }) => getFamily(address),
     ),
   };
 }

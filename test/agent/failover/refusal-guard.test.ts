@@ -4,9 +4,28 @@ import { describe, expect, it } from 'vitest';
 import { RefusalGuard } from '../../../src/agent/failover/refusal-guard.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
+import { storedConfig } from '../stored-config-fixture.ts';
 
 const VIP = '10.77.1.100';
 const CUT_OFF = { isUnproven: true, failsAllChecks: true };
+const { config } = storedConfig(`
+cluster: test
+directors:
+  lb1: { dip: { eth1: 10.77.1.11, eth2: 10.77.2.11 } }
+realservers:
+  web1: { rip: 10.77.2.21, gateway: 10.77.2.1 }
+vrrp:
+  front: { vrid: 51, vips: [${VIP}, 10.77.1.101], prefer: [lb1] }
+  back: { vrid: 52, interface: eth2, vips: [10.77.2.1], prefer: [lb1] }
+sync_groups: { both: [front, back] }
+services:
+  direct: { listen: 10.77.1.101:443, mode: dr }
+  plain: { listen: ${VIP}:80, mode: nat }
+  alias: { listen: ${VIP}:81, mode: nat, realservers: [{ name: web1, port: 80 }] }
+  moved: { listen: ${VIP}:82, mode: nat, realservers: [{ name: web1, port: 8082 }] }
+  range: { listen: ${VIP}:30000-40000, mode: nat, fwmark: auto }
+  dns: { listen: ${VIP}:53/udp, mode: nat }
+`);
 
 function createDirector() {
   const [world, firewall, log] = [{ nowMs: 0, state: 'MASTER', failsAllChecks: false }, new FakeFirewall(), []];
@@ -14,6 +33,7 @@ function createDirector() {
     clock: { now: () => world.nowMs },
     journal: { log: (_level, code) => log.push(code) },
     firewall,
+    config: () => config,
     reports: () => [
       instanceReport({
         vips: [VIP],
@@ -45,6 +65,14 @@ describe('a MASTER', () => {
     expect(await run(60, CUT_OFF)).toEqual([VIP]);
     expect(await run(2, { failsAllChecks: false })).toEqual([VIP]);
     expect(await run(1)).toEqual([]);
+  });
+
+  it('drops the untranslated replies from the single TCP ports of NAT realservers, for the same time', async () => {
+    const { firewall, run } = createDirector();
+    await run(1, CUT_OFF);
+    expect(firewall.replySources).toEqual([80, 8082].map((port) => ({ address: '10.77.2.21', protocol: 'tcp', port })));
+    await run(3, { failsAllChecks: false });
+    expect(firewall.replySources).toEqual([]);
   });
 
   it('refuses clients after a real crash, and if only its realservers have failed', async () => {

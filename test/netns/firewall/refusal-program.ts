@@ -1,5 +1,5 @@
 /**
- * Prints which addresses of the director in firewalled-director.ts refuse a client, with and without the agent's rules.
+ * Prints how the addresses in firewalled-director.ts answer a client, with and without the agent's rules.
  * With an argument, it is that client.
  */
 import { execFileSync } from 'node:child_process';
@@ -12,6 +12,7 @@ import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operatio
 import { printResult } from '../kernel/namespace.ts';
 
 const VIPS = ['10.77.1.100', 'fd77:1::100'];
+const [REALSERVER, LOCAL_REALSERVER] = ['10.77.2.21', 'fd77:1::11'];
 const [OPEN_PORT, CLOSED_PORT] = [80, 81];
 
 async function readAnswer(socket, event) {
@@ -30,7 +31,7 @@ async function runClient() {
     const tcp = [OPEN_PORT, CLOSED_PORT].map((port) => readAnswer(connect(port, address), 'connect'));
     return Promise.all([...tcp, readAnswer(udp, 'message')]);
   };
-  const answers = await Promise.all([...VIPS, '10.77.1.101'].map(visit));
+  const answers = await Promise.all([...VIPS, '10.77.1.101', REALSERVER, LOCAL_REALSERVER].map(visit));
   process.stdout.write(JSON.stringify(answers.map((own) => own.join(' '))), () => process.exit());
 }
 
@@ -40,13 +41,20 @@ async function runDirector() {
   const client = ['netns', 'exec', 'front', process.execPath, import.meta.filename, 'client'];
   const visit = () => JSON.parse(execFileSync('ip', client, { encoding: 'utf8' }));
   const rules = VIPS.flatMap((vip) => ['reset', 'unreachable'].map((kind) => ({ vip, kind })));
-  const isInstalled = await new ListedRules(openFirewall().refusals).reconcile(rules);
+  const sources = [REALSERVER, LOCAL_REALSERVER].map((address) => ({ address, protocol: 'tcp', port: OPEN_PORT }));
+  const install = async (refusals, replies) => [
+    await new ListedRules(openFirewall().refusals).reconcile(refusals),
+    await new ListedRules(openFirewall().untranslatedReplies).reconcile(replies),
+  ];
+  execFileSync('ip', ['-n', 'front', 'route', 'add', REALSERVER, 'via', '10.77.1.11']);
+  const isInstalled = await install(rules, sources);
   const guarded = visit();
-  await new ListedRules(openFirewall().refusals).reconcile([]);
+  const localCheck = await readAnswer(connect(OPEN_PORT, LOCAL_REALSERVER), 'connect');
+  await install([], []);
   const restarted = visit();
-  await new ListedRules(openFirewall().refusals).reconcile(rules);
+  await install(rules, sources);
   execFileSync('sh', ['-c', `remove() {\n${REMOVE_AGENT_RULES_SCRIPT}\n}; remove`]);
-  printResult({ isInstalled, guarded, restarted, destroyed: visit() });
+  printResult({ isInstalled, guarded, localCheck, restarted, destroyed: visit() });
   server.close();
 }
 

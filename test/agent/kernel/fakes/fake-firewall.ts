@@ -57,6 +57,17 @@ export class FakeFirewall implements Firewall {
     count: async (rules) => rules.length,
   };
 
+  replySources: readonly unknown[] = [];
+
+  readonly untranslatedReplies: Firewall['untranslatedReplies'] = {
+    apply: async (sources) => {
+      if (this.failure === undefined) this.replySources = sources;
+      return this.failure;
+    },
+    list: async () => this.replySources.map((source) => JSON.stringify(source)),
+    count: async (sources) => sources.length,
+  };
+
   #onDeletion = () => {};
 
   get blocked(): string[] {
