@@ -366,7 +366,7 @@ export class Components {
       onTransition: (transition) => {
         transitions.push(transition);
         this.notifications.onTransition(transition);
-        this.handOvers.onTransition(transition.instance, transition.to);
+        this.handOvers.onTransition(transition);
       },
       onFirstReport: (instances) => {
         this.notifications.onConnected(instances);

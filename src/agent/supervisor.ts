@@ -88,7 +88,18 @@ export class Supervisor {
       ipvsController.stop(isPermanent),
       this.blocks.stop(),
       refusalGuard.stop(),
+      isPermanent && this.#waitForLastSyncMessage(),
     ]);
+  }
+
+  /**
+   * In a reboot, the network goes down after the agent has stopped. The new MASTER would then never learn the last
+   * connection, if the kernel still held back its sync message.
+   */
+  async #waitForLastSyncMessage(): Promise<void> {
+    const { clock } = this.#options;
+    const { syncedAtMs } = this.handOvers;
+    if (syncedAtMs > clock.now()) await new Promise<void>((resolve) => clock.setTimer(syncedAtMs, resolve));
   }
 
   /**

@@ -225,6 +225,16 @@ describe('a director that returns', () => {
     await powerOff(lab(), 'lb2');
     expect(await countLost()).toEqual(NONE_LOST);
   });
+
+  it('gets the last connection of a MASTER that is switched off right after its agent has stopped', LONG, async () => {
+    await waitUntilReady(lab(), 'lb2');
+    // A resync would copy the connection too, but only from a small table.
+    await sh(lab(), 'lb1', 'iptables-legacy -I INPUT -p tcp --dport 8112 -j DROP');
+    const countLost = await openIdleConnections(lab(), { nat: URLS.nat }, 1);
+    await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
+    await powerOff(lab(), 'lb1');
+    expect(await countLost()).toEqual({ nat: 0 });
+  });
 });
 
 describe('the resync', () => {

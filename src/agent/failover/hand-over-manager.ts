@@ -9,7 +9,7 @@
 
 import { parseAddress } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
-import { isSyncActive, isSyncedByTime } from '../../model/config/connection-sync.ts';
+import { isSyncActive, isSyncedByTime, SYNC_FLUSH_MS } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
@@ -99,6 +99,7 @@ export class HandOverManager {
    * connections.
    */
   #lameDucks = new Map<string, LameDuck>();
+  #leftMasterAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: HandOverManagerOptions) {
     this.#options = options;
@@ -145,6 +146,13 @@ export class HandOverManager {
     return config === null
       ? []
       : this.#orders.flatMap(({ instance }) => [...listInstanceVips(config, instance)].slice(0, 1));
+  }
+
+  /** The monotonic time by which the kernel has synced the last connection that this director accepted as MASTER. */
+  get syncedAtMs(): number {
+    const config = this.#options.config();
+    const isSynced = config !== null && isSyncActive(config) && config.services.length > 0;
+    return isSynced ? this.#leftMasterAtMs + SYNC_FLUSH_MS : Number.NEGATIVE_INFINITY;
   }
 
   /** Keeps forwarding the connections of renamed instances. */
@@ -269,9 +277,10 @@ export class HandOverManager {
    * Handles a VRRP state transition. As soon as this director loses the MASTER role, it stops forwarding connections to
    * the old MASTER. Otherwise two directors could forward to each other and create a packet loop.
    */
-  onTransition(instance: string, to: string): void {
+  onTransition({ instance, from, to }: Extract<FromVrrp, { type: 'transition' }>): void {
     const isForInstance = ({ order }: RelayProgress): boolean => order.instance === instance;
     this.#lameDucks.delete(instance);
+    if (from === 'MASTER') this.#leftMasterAtMs = this.#options.now();
     if (to === 'MASTER')
       this.#relays = this.#relays.map((relay) => (isForInstance(relay) ? { ...relay, wasMaster: true } : relay));
     else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster)) {

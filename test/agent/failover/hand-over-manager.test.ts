@@ -255,3 +255,14 @@ it('on_stop: flush keeps the table until the VRRP process has handed over its ro
   await stopped;
   expect(await keys()).toEqual([]);
 });
+
+it('a MASTER ends its stop only when the kernel must have sent its last sync message', async () => {
+  report({ state: 'MASTER' });
+  await eventually(async () => (await agent.state()).vrrp.instances.length).toBe(1);
+  writeFileSync(join(agent.folder, 'handover'), '');
+  const stopped = agent.stop();
+  const handedOverMs = performance.now();
+  vrrp.send({ type: 'transition', instance: 'public', from: 'MASTER', to: 'INIT', cause: 'stopped', at: 1 });
+  await stopped;
+  expect(performance.now() - handedOverMs).toBeGreaterThan(3_000);
+});

@@ -1,7 +1,7 @@
 /** Finds the configuration that serves the clients before an apply, and verifies the cluster with it. */
 
 import type { Config } from '../../../model/config/config.ts';
-import { getSyncInterface } from '../../../model/config/connection-sync.ts';
+import { getSyncInterface, SYNC_FLUSH_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countServingRoles } from '../../../model/status/external-vips.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -76,12 +76,9 @@ export async function takeBaseline(
 }
 
 /**
- * How long the kernel may hold back its last sync message (ip_vs_sync.c: it checks every second for a message that is
- * two seconds old). That message reports the end of the last path probe. If a restart of the sync daemons lost it, the
- * other director would count the probe as an open connection, and a drain there would wait for its whole timeout.
+ * A restart loses the sync message that the kernel holds back, which reports the end of the last path probe. The other
+ * director would count the probe as an open connection, and a drain there would wait for its whole timeout.
  */
-const SYNC_FLUSH_MS = 3_200;
-
 function restartsSyncDaemons(before: Config, after: Config): boolean {
   const isSynced = before.sync.enabled && before.directors.length > 1 && before.services.length > 0;
   const describe = (config: Config): unknown[] => {

@@ -9,7 +9,7 @@
  */
 
 import type { Address } from '../../../model/address.ts';
-import { MAX_REFRESH_PERIOD_MS } from '../../../model/config/connection-sync.ts';
+import { MAX_REFRESH_PERIOD_MS, SYNC_FLUSH_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState, InstanceState, ResyncState } from '../../../model/status/agent-state.ts';
 import {
   type HandOverProgress,
@@ -46,8 +46,6 @@ const POLL_MS = 200;
  */
 const SYNC_TIMEOUT_MS = MAX_REFRESH_PERIOD_MS + 5_000;
 const SYNC_POLL_MS = 500;
-/** Time for the last buffered sync messages of the old MASTER to reach the successor. */
-const SYNC_FLUSH_MS = 2_500;
 const CONNECTIONS_POLL_MS = 1_000;
 
 const ALL_SYNCED: UnsyncedCount = { count: 0, isEstimate: false };
@@ -225,7 +223,8 @@ function describeSuccessorState(state: AgentState, name: string): string {
 async function waitForRelayedConnections(options: HandOverOptions): Promise<UnsyncedCount> {
   const { move, directors, oldAddresses, waitMs, doing, stopping, time = SYSTEM_POLL_CLOCK } = options;
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
-  if (move.relayed.length > 0) await time.pause(SYNC_FLUSH_MS);
+  // NAT connections are not counted again, so this alone keeps the last one from being lost in a power-off.
+  if (move.relayed.length + move.translated.length > 0) await time.pause(SYNC_FLUSH_MS);
   const query = { old, successor, listeners: move.relayed, oldAddresses, time };
   const count = withResyncRequest(successor, createUnsyncedCounter(query));
   return pollUntil({

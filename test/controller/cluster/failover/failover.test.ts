@@ -110,8 +110,17 @@ function cluster() {
   const soon = (act: () => void): void => {
     later = [...later, act];
   };
-  return { log, lb1, lb2, lb3, run, soon };
+  return { log, lb1, lb2, lb3, run, soon, time };
 }
+
+it.each([
+  ['DR', DR],
+  ['NAT', NAT],
+])('a hand-over with %s ends only when the kernel must have sent its last sync message', async (_mode, move) => {
+  const { run, time } = cluster();
+  expect(await run(move)).toMatchObject({ outcome: 'done' });
+  expect(time.now()).toBeGreaterThan(3_000);
+});
 
 describe('the resync of the successor', () => {
   it('ends before the MASTER steps down', async () => {
