@@ -42,7 +42,7 @@ const MAX_HAND_OVER_MS = 3_600_000;
 const POLL_MS = 200;
 /**
  * How long to wait for IPVS connection sync to catch up. Without a resync, a director that has just started learns a
- * busy connection within one refresh period, and the kernel buffers sync entries for 2 s.
+ * busy connection within one refresh period, and the kernel buffers sync entries for up to 3 s.
  */
 const SYNC_TIMEOUT_MS = MAX_REFRESH_PERIOD_MS + 5_000;
 const SYNC_POLL_MS = 500;

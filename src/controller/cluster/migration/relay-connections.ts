@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { commonPrefixLength, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { SYNC_FLUSH_MS } from '../../../model/config/connection-sync.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
@@ -19,8 +20,8 @@ export interface Move {
   readonly instances: readonly string[];
 }
 
-/** How long the relay lasts after the move. The kernel sends a partly filled sync message after 2 s. */
-export const RELAY_MS = 2_500;
+/** How long the relay lasts after the move. The old MASTER's last sync message must arrive in this time. */
+export const RELAY_MS = SYNC_FLUSH_MS;
 /** A longer wait would hold up the migration. The later preemption is then an ordinary failover. */
 const MAX_PREEMPT_DELAY_MS = 10_000;
 
