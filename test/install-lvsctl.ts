@@ -26,10 +26,11 @@ function findCommand(page: string, start: string) {
 /** Returns the path of the installed program. The clone is deleted, so that the installation cannot depend on it. */
 export async function installLvsctl(source: 'tarball' | 'git', home: string) {
   await execa('git', ['clone', '--quiet', '--depth=1', `file://${ROOT}`, join(home, 'lvsctl')]);
+  // `sh -e` ignores a failure before `&&`, but not that of a subshell.
   const install =
     source === 'git'
       ? findCommand('docs/installation.md', 'npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
-      : `cd lvsctl; ${findCommand('README.md', 'npm pack')}; cd`;
+      : `(cd lvsctl; ${findCommand('README.md', 'npm pack')})`;
   const { stdout: registry } = await execa('npm', ['config', 'get', 'registry'], { cwd: home });
   const kept = Object.entries(process.env).filter(([name]) =>
     /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name),
