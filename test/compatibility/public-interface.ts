@@ -1,6 +1,8 @@
 /** Describes the public interface as one line per promise, so that two releases can be compared line by line. */
+
 import { globSync, readFileSync } from 'node:fs';
 import type { Command } from 'commander';
+import { expect } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { MODULES_BY_NAME } from '../../src/controller/playbook/modules/module-registry.ts';
 import { buildTopologyJsonSchema } from '../../src/model/config/json-schema.ts';
@@ -107,6 +109,11 @@ const REQUESTS: readonly (readonly [method: string, path: string, body?: unknown
   ['POST', '/v1/checks/run', {}],
   ['POST', '/v1/probe', { services: [], realservers: [] }],
   ['POST', '/v1/alerts/test', {}],
+  ['POST', '/v1/resync'],
+  ['POST', '/v1/withdraw', { owner: 'ops', reason: 'r', force: true }],
+  ['POST', '/v1/announce'],
+  ['GET', '/v1/state?form=compact'],
+  ['GET', '/v1/withdraw'],
   // a wrong method or value shows that the route exists, without opening a stream or reading the kernel's table
   ['POST', '/v1/connections'],
   ['GET', '/v1/config/restore'],
@@ -129,6 +136,10 @@ export async function listRouteLines() {
     await agent.startVrrp();
     await agent.start();
     await send('PUT', '/v1/config', openFixtures('0.1.0').readJsonFixture('api/loopback-config.json'));
+    // Some fields exist only after a check has run.
+    await expect
+      .poll(async () => (await agent.state()).checks.every(({ ranAt }) => ranAt), { timeout: 10_000 })
+      .toBe(true);
     for (const [method, path, body] of REQUESTS) await send(method, path, body);
     const metrics = (await agent.text('/v1/metrics')).match(/(?<=^# TYPE )lvs_agent_.*/gm) ?? [];
     return [...lines, ...metrics.map((metric) => `GET /v1/metrics ${metric}`)];

@@ -1,7 +1,7 @@
 /** The files that release 0.6.0 added to those of stored-formats.test.ts must also open whole. */
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { BlockStore } from '../../src/agent/blocks/block-store.ts';
 import { ServedListeners } from '../../src/agent/checks/served-listeners.ts';
 import { consumeReplacedConfig } from '../../src/agent/config/replaced-config.ts';
@@ -19,100 +19,101 @@ import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts
 import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { parseShareRecords } from '../../src/controller/host/facts/cluster-shares.ts';
 import { pathProbeReport } from '../../src/model/status/path-probe-report.ts';
-import { openFixtures } from './released.ts';
+import { RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
 
-const fixtures = openFixtures('0.6.0');
-const { getFixturePath, readFixture, readFixtureLines, readJsonFixture } = fixtures;
-const { folder, journal, wall, readStored } = copyStoredFiles(fixtures);
+describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
+  const { getFixturePath, readFixture, readFixtureLines, readJsonFixture } = fixtures;
+  const { folder, journal, wall, readStored } = copyStoredFiles(fixtures);
 
-it('history/', () => {
-  const names = readdirSync(getFixturePath('director/state/history'));
-  expect(names).toHaveLength(2);
-  for (const [index, name] of names.entries()) {
-    const content = readFixture(`director/state/history/${name}`);
-    const entry = parseEntryFile(name, content, sha256Hex);
-    if ('problem' in entry) expect.fail(entry.problem);
-    expect(entry).toMatchObject({ generation: index + 1, version: '0.6.0', finished: true });
-    expect(renderEntryFile(entry, sha256Hex)).toBe(content);
-    expect(entry.text).toContain('cluster: compat');
-  }
-});
+  it('history/', () => {
+    const names = readdirSync(getFixturePath('director/state/history'));
+    expect(names).toHaveLength(2);
+    for (const [index, name] of names.entries()) {
+      const content = readFixture(`director/state/history/${name}`);
+      const entry = parseEntryFile(name, content, sha256Hex);
+      if ('problem' in entry) expect.fail(entry.problem);
+      expect(entry).toMatchObject({ generation: index + 1, version: fixtures.release, finished: true });
+      expect(renderEntryFile(entry, sha256Hex)).toBe(content);
+      expect(entry.text).toContain('cluster: compat');
+    }
+  });
 
-it('blocks.json, with a timed, a permanent and an ended block', () => {
-  const { records } = new BlockStore(folder, journal, wall);
-  expect(records).toEqual(readStored('blocks.json'));
-  expect(records.map(({ network }) => network)).toEqual(['2001:db8::7', '198.51.100.7', '192.0.2.0/24']);
-});
+  it('blocks.json, with a timed, a permanent and an ended block', () => {
+    const { records } = new BlockStore(folder, journal, wall);
+    expect(records).toEqual(readStored('blocks.json'));
+    expect(records.map(({ network }) => network)).toEqual(['2001:db8::7', '198.51.100.7', '192.0.2.0/24']);
+  });
 
-it('names.json', () => {
-  const hashes = readStored('names.json').history.flatMap((naming) => naming.hashes);
-  expect(hashes).toHaveLength(2);
-  expect(new OverrideStore({ folder, journal, wall }).knownConfigs).toEqual(hashes);
-});
+  it('names.json', () => {
+    const hashes = readStored('names.json').history.flatMap((naming) => naming.hashes);
+    expect(hashes).toHaveLength(2);
+    expect(new OverrideStore({ folder, journal, wall }).knownConfigs).toEqual(hashes);
+  });
 
-it('replaced-config.json, which is a copy of config.json', () => {
-  copyFileSync(join(folder, 'config.json'), join(folder, 'replaced-config.json'));
-  const use = vi.fn();
-  consumeReplacedConfig(folder, journal, use);
-  expect(use.mock.calls).toEqual([[readStored('config.json')]]);
-});
+  it('replaced-config.json, which is a copy of config.json', () => {
+    copyFileSync(join(folder, 'config.json'), join(folder, 'replaced-config.json'));
+    const use = vi.fn();
+    consumeReplacedConfig(folder, journal, use);
+    expect(use.mock.calls).toEqual([[readStored('config.json')]]);
+  });
 
-it('joining.json', () => {
-  const { states } = new JoinHolds(folder, journal);
-  expect(states).toHaveLength(2);
-  expect(states).toMatchObject(readStored('joining.json'));
-});
+  it('joining.json', () => {
+    const { states } = new JoinHolds(folder, journal);
+    expect(states).toHaveLength(2);
+    expect(states).toMatchObject(readStored('joining.json'));
+  });
 
-it('served.json', () => {
-  const served = new ServedListeners(folder, journal);
-  served.configure(readStored('config.json').config);
-  expect(served.neverServed).toEqual([]);
-});
+  it('served.json', () => {
+    const served = new ServedListeners(folder, journal);
+    served.configure(readStored('config.json').config);
+    expect(served.neverServed).toEqual([]);
+  });
 
-it('local-listeners.json', () => {
-  expect(new LocalListenerStore(folder, journal).listeners).toEqual([readStored('local-listeners.json')[0].listener]);
-});
+  it('local-listeners.json', () => {
+    expect(new LocalListenerStore(folder, journal).listeners).toEqual([readStored('local-listeners.json')[0].listener]);
+  });
 
-it('alert-failures.json and alert-incidents.json', () => {
-  const failure = new FailureStore(join(folder, 'alert-failures.json'), journal).get('webhook');
-  expect({ webhook: failure }).toEqual(readStored('alert-failures.json'));
-  const incidents = new OpenIncidents(join(folder, 'alert-incidents.json'), journal).list();
-  expect(incidents).toHaveLength(2);
-  expect(incidents).toEqual(readStored('alert-incidents.json'));
-});
+  it('alert-failures.json and alert-incidents.json', () => {
+    const failure = new FailureStore(join(folder, 'alert-failures.json'), journal).get('webhook');
+    expect({ webhook: failure }).toEqual(readStored('alert-failures.json'));
+    const incidents = new OpenIncidents(join(folder, 'alert-incidents.json'), journal).list();
+    expect(incidents).toHaveLength(2);
+    expect(incidents).toEqual(readStored('alert-incidents.json'));
+  });
 
-it('boot.json and last-boot.json', () => {
-  const onReboot = vi.fn();
-  detectReboot({ stateFolder: folder, runtimeFolder: folder }, journal, onReboot);
-  expect(onReboot).not.toHaveBeenCalled();
-  expect(readStored('boot.json')).toBe(readJsonFixture('director/run/boot.json'));
-});
+  it('boot.json and last-boot.json', () => {
+    const onReboot = vi.fn();
+    detectReboot({ stateFolder: folder, runtimeFolder: folder }, journal, onReboot);
+    expect(onReboot).not.toHaveBeenCalled();
+    expect(readStored('boot.json')).toBe(readJsonFixture('director/run/boot.json'));
+  });
 
-it('removed-hosts', () => {
-  const files = { [MANAGED_PATHS.removedHosts]: { content: readFixture('director/state/removed-hosts') } };
-  expect(readRemovedHosts([{ files }] as never)).toMatchObject([
-    { name: 'web3', role: 'realserver', cluster: 'compat', addresses: ['10.77.2.23'] },
-  ]);
-});
+  it('removed-hosts', () => {
+    const files = { [MANAGED_PATHS.removedHosts]: { content: readFixture('director/state/removed-hosts') } };
+    expect(readRemovedHosts([{ files }] as never)).toMatchObject([
+      { name: 'web3', role: 'realserver', cluster: 'compat', addresses: ['10.77.2.23'] },
+    ]);
+  });
 
-it("the record of each cluster's share of a host", () => {
-  const records = readFixtureLines('director/managed/clusters').flatMap((line) => /^#: (.*)/.exec(line)?.[1] ?? []);
-  expect(parseShareRecords(records)).toMatchObject([
-    { cluster: 'compat', isDirector: true, sysctls: { 'net.ipv4.vs.sync_threshold': '0 0' } },
-  ]);
-});
+  it("the record of each cluster's share of a host", () => {
+    const records = readFixtureLines('director/managed/clusters').flatMap((line) => /^#: (.*)/.exec(line)?.[1] ?? []);
+    expect(parseShareRecords(records)).toMatchObject([
+      { cluster: 'compat', isDirector: true, sysctls: { 'net.ipv4.vs.sync_threshold': '0 0' } },
+    ]);
+  });
 
-it("a host's change log", () => {
-  expect(findConfigAuthor(readFixture('director/lvsctl.log'), 2)).toMatchObject({ who: 'root@vm' });
-});
+  it("a host's change log", () => {
+    expect(findConfigAuthor(readFixture('director/lvsctl.log'), 2)).toMatchObject({ who: 'root@vm' });
+  });
 
-it('the job of a maintain --local run', () => {
-  const [cluster] = readdirSync(getFixturePath('controller/lvsctl/maintenance'));
-  const jobs = new LocalJobs(getFixturePath(`controller/lvsctl/maintenance/${cluster}`)).find(['web2']);
-  expect(jobs.map(readJobState)).toMatchObject([{ kind: 'ended', status: 3 }]);
-});
+  it('the job of a maintain --local run', () => {
+    const [cluster] = readdirSync(getFixturePath('controller/lvsctl/maintenance'));
+    const jobs = new LocalJobs(getFixturePath(`controller/lvsctl/maintenance/${cluster}`)).find(['web2']);
+    expect(jobs.map(readJobState)).toMatchObject([{ kind: 'ended', status: 3 }]);
+  });
 
-it('the result of a path verification', () => {
-  expect(pathProbeReport.parse(readJsonFixture('api/probe.json'))).toEqual(readJsonFixture('api/probe.json'));
+  it('the result of a path verification', () => {
+    expect(pathProbeReport.parse(readJsonFixture('api/probe.json'))).toEqual(readJsonFixture('api/probe.json'));
+  });
 });

@@ -43,6 +43,13 @@ import { findFirstDifference, readRecording } from '../agent/vrrp/protocol/repla
 import { RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
 
+const toAcceptRule = (match: string) => ({
+  program: 'iptables-legacy',
+  table: 'filter',
+  base: 'INPUT',
+  rule: `${match} -j ACCEPT`,
+});
+
 /** What differs between the recorded clusters. */
 const RECORDED = {
   '0.1.0': {
@@ -61,13 +68,17 @@ const RECORDED = {
     vrrpSteps: 30,
     sysctls: { 'net.ipv4.vs.expire_nodest_conn': { before: '0', now: '1' } },
     returnPorts: { ports: ['tcp/80'] },
-    opened: ['-p tcp --dport 80 -j ACCEPT', '-p 4 -j ACCEPT'].map((rule) => ({
-      program: 'iptables-legacy',
-      table: 'filter',
-      base: 'INPUT',
-      rule,
-    })),
+    opened: ['-p tcp --dport 80', '-p 4'].map(toAcceptRule),
     runs: ['play', 'maintain', 'maintain', 'failover', 'apply', 'apply'],
+  },
+  '0.17.0': {
+    overridden: ['web3', 'web1', 'web2'],
+    alerts: 9,
+    vrrpSteps: 30,
+    sysctls: { 'net.ipv4.vs.expire_nodest_conn': { before: '0', now: '1' } },
+    returnPorts: { ports: ['tcp/80'] },
+    opened: ['-p tcp --dport 80', '-p 4', '-p icmp --icmp-type 3'].map(toAcceptRule),
+    runs: ['maintain', 'maintain', 'play', 'maintain', 'maintain', 'failover', 'apply', 'apply'],
   },
 };
 

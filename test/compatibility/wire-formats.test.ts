@@ -1,7 +1,9 @@
 /** An agent of any release runs beside a newer one, so its messages must still be read, and written the same way. */
+
 import { createHmac } from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { parseBlockRecords } from '../../src/agent/blocks/block-schema.ts';
+import { parseConfigRequest } from '../../src/agent/config/config-changes.ts';
 import { VrrpClient } from '../../src/agent/failover/vrrp-client.ts';
 import { systemClock } from '../../src/agent/kernel/clock.ts';
 import { signDatagram, verifyDatagram } from '../../src/agent/peer-sync/datagram-signature.ts';
@@ -11,6 +13,7 @@ import { isSignedBy, splitTrailer } from '../../src/agent/wire/vrrp-hmac.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { connectionReport } from '../../src/model/status/connection-report.ts';
 import { eventDocument } from '../../src/model/status/event.ts';
+import { parseAgentState } from '../../src/model/status/parse-state.ts';
 import { applyStreamLine } from '../../src/model/status/state-stream.ts';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';
@@ -26,26 +29,68 @@ const PEER_MESSAGES = {
     ],
   },
   '0.6.0': { masters: ['10.77.1.100', '10.77.2.1'], degradedVips: [], acceptsKeyedHashes: true },
+  '0.17.0': { masters: ['10.77.1.100', '10.77.2.1'], degradedVips: [], relayedVips: [], offersResync: true },
 };
 
 const parseLines = (lines: string[]) => lines.map((line) => JSON.parse(line));
 
+/** A message of the type `changes` has only some instances, and the counters of others. */
+function toExpectedReport({ type, instances, counters }) {
+  if (type === 'report') return instances;
+  const toCounted = ([name, advertsSent, advertsReceived]) =>
+    expect.objectContaining({ name, advertsSent, advertsReceived });
+  return expect.arrayContaining([...instances, ...counters.map(toCounted)]);
+}
+
 /** Requires that a datagram is accepted, and that its message is encoded to the same bytes. */
-function decodeDatagram(release: string, hex: string) {
-  const key = Buffer.from(openFixtures(release).readFixtureLines('director/state/exchange.key')[1]!, 'hex');
+function decodeDatagram(release: string, hex: string, folder = 'director/state') {
+  const key = Buffer.from(openFixtures(release).readFixtureLines(`${folder}/exchange.key`)[1]!, 'hex');
   const message = decodePeerMessage(verifyDatagram(Buffer.from(hex, 'hex'), [key])!);
   expect(Buffer.from(signDatagram(encodePeerMessage(message), key)).toString('hex')).toBe(hex);
   return message;
 }
 
-it('reads the drains and blocks in the peer sync datagrams of release 0.6.0', () => {
-  const { peerSyncOverrides, peerSyncBlocks } = openFixtures('0.6.0').readJsonFixture('wire/datagrams.json');
-  expect(decodeDatagram('0.6.0', peerSyncOverrides.hex).entries).toContainEqual(
+it.each(['0.6.0', '0.17.0'])('reads the drains and blocks in the peer sync datagrams of release %s', (release) => {
+  const { peerSyncOverrides, peerSyncBlocks } = openFixtures(release).readJsonFixture('wire/datagrams.json');
+  expect(decodeDatagram(release, peerSyncOverrides.hex).entries).toContainEqual(
     expect.objectContaining({ realserver: 'web1', service: 'http', weight: 0, reason: 'new kernel' }),
   );
-  expect(parseBlockRecords(decodeDatagram('0.6.0', peerSyncBlocks.hex).blocks!)).toContainEqual(
+  expect(parseBlockRecords(decodeDatagram(release, peerSyncBlocks.hex).blocks!)).toContainEqual(
     expect.objectContaining({ network: '192.0.2.0/24', reason: 'scanner' }),
   );
+});
+
+describe('the messages that release 0.17.0 added', () => {
+  const { release, readJsonFixture } = openFixtures('0.17.0');
+
+  it('reads relays, announcements and withdrawals in peer sync datagrams', () => {
+    const { peerSyncRelay, peerSyncAnnounced, peerSyncWithdrawn } = readJsonFixture('wire/datagrams.json');
+    expect(decodeDatagram(release, peerSyncRelay.hex).relayedVips).toEqual(['10.77.1.100']);
+    expect(decodeDatagram(release, peerSyncAnnounced.hex, 'bgp').announcedVips).toEqual(['10.77.9.100']);
+    const { announcedVips, degradedVips } = decodeDatagram(release, peerSyncWithdrawn.hex, 'bgp');
+    expect([announcedVips, degradedVips]).toEqual([undefined, ['10.77.9.100']]);
+  });
+
+  it('reads the status of a cluster with a withdrawn director', () => {
+    const status = statusDocument.parse(readJsonFixture('bgp/status.json'));
+    expect(status).toMatchObject(readJsonFixture('bgp/status.json'));
+    expect(status.directors[1].state.bgp.withdrawal.reason).toBe('new card');
+  });
+
+  it('expands the compact state', () => {
+    const listChecks = (name) =>
+      parseAgentState(readJsonFixture(name)).data.checks.map(({ service, realserver }) => `${service} ${realserver}`);
+    expect(listChecks('api/state-compact.json')).toEqual(listChecks('api/state.json'));
+    expect(listChecks('api/state-compact.json')).toHaveLength(5);
+  });
+
+  it('builds a configuration from its changes', () => {
+    const next = parseConfigRequest(
+      readJsonFixture('api/config-changes.json'),
+      readJsonFixture('api/config-base.json'),
+    );
+    expect(next).toEqual(readJsonFixture('director/state/config.json'));
+  });
 });
 
 describe.each(RELEASES)('between directors of release $release', ({ release, readJsonFixture }) => {
@@ -97,7 +142,7 @@ describe.each(RELEASES)(
         vrrp.sendText(readFixture('wire/from-vrrp.jsonl'));
         await expect
           .poll(() => onReport.mock.calls.flat())
-          .toEqual(listSent('report').map(({ instances }) => instances));
+          .toEqual(sent.filter(({ instances }) => instances).map(toExpectedReport));
         await expect.poll(() => onTransition.mock.calls.flat()).toEqual(listSent('transition'));
         await expect.poll(() => onRelay.mock.calls.flat()).toEqual(listSent('relay'));
       } finally {

@@ -1,9 +1,11 @@
 /** Tests a pair in the middle of an upgrade: lb1 still runs an earlier release, and lb2 runs this release. */
+
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import type { RELEASED_COMMITS } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import {
   findArpResponders,
@@ -26,7 +28,7 @@ const path = topologyPath('dr');
 
 beforeAll(() => installMixedPair('0.1.0'), 900_000);
 
-async function installMixedPair(release: '0.1.0' | '0.6.0') {
+async function installMixedPair(release: keyof typeof RELEASED_COMMITS) {
   const released = await buildReleasedLvsctl(release);
   await execa(released, ['apply', '--yes', '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
   await succeed('apply', '--yes', '--limit', 'lb2');
@@ -135,6 +137,42 @@ it('a pair of release 0.6.0 and this release fails over both ways, and a drain e
 }, 900_000);
 
 it('the MASTER of release 0.6.0 is upgraded without a restart of lvs-vrrp', async () => {
+  await upgradeMaster();
+  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+});
+
+it('a pair of release 0.17.0 and this release fails over both ways', async () => {
+  await succeed('destroy', '--yes');
+  await installMixedPair('0.17.0');
+  await expectLosslessFailovers('0.17.0');
+}, 900_000);
+
+it("release 0.17.0 and this release copy each other's connections, and exchange drains", async () => {
+  const held = startLongLivedConnections(lab(), URL, { connections: CONNECTIONS, freshSource: true });
+  try {
+    await held.until(({ held: open }) => open.length === CONNECTIONS, 30_000);
+    for (const [master, backup] of [
+      ['lb1', 'lb2'],
+      ['lb2', 'lb1'],
+    ] as const) {
+      const ask = (request: string) =>
+        sh(lab(), backup, `curl -sSf --unix-socket /run/lvs-agent/control.sock ${request}`);
+      const readState = async () => JSON.parse(await ask('http://agent/v1/state'));
+      await ask('-X POST http://agent/v1/resync');
+      await expect.poll(readState, { timeout: 30_000 }).toMatchObject({ resync: [{ state: 'complete' }] });
+      expect((await readState()).resync[0].copied).toBeGreaterThanOrEqual(CONNECTIONS);
+      await sh(lab(), master, 'lvs-agent ctl drain web1');
+      await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [{ realserver: 'web1' }] });
+      await sh(lab(), master, 'lvs-agent ctl undrain web1');
+      await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [] });
+      await succeed('failover', '--to', backup);
+    }
+  } finally {
+    expect.soft((await held.stop()).cutConnections).toBe(0);
+  }
+});
+
+it('the MASTER of release 0.17.0 is upgraded without a restart of lvs-vrrp', async () => {
   await upgradeMaster();
   expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
 });
