@@ -55,9 +55,17 @@ export function parseConnectionLine(line: string): ConnectionLine | undefined {
 /** Returns undefined for the header line. */
 export function parseConnectionEntry(line: string): ConnectionEntry | undefined {
   const entry = parseConnectionLine(line);
-  if (entry === undefined) return undefined;
+  return entry && toConnectionEntry(entry);
+}
+
+export function toConnectionEntry(entry: ConnectionLine): ConnectionEntry {
   const [client, virtual] = [parseKernelAddress(entry.client), parseKernelAddress(entry.virtual)];
   return { ...entry, client, virtual, destination: parseKernelAddress(entry.destination) };
+}
+
+/** Before Linux 4.19, a template has the first state of its protocol. */
+export function isTemplate({ clientPort, state }: ConnectionLine): boolean {
+  return clientPort === 0 && ['NONE', 'ASSURED', 'UDP'].includes(state);
 }
 
 export type ConnectionId = Pick<ConnectionLine, 'protocol' | 'client' | 'clientPort' | 'virtual' | 'virtualPort'>;

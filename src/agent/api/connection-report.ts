@@ -2,8 +2,10 @@
  * Summarises the kernel's IPVS connection table by client (/proc/net/ip_vs_conn, ip_vs_conn.c). Only a limited number
  * of entries is read.
  */
+
 import { formatEndpoint } from '../../model/address.ts';
-import { parseKernelAddress } from '../../model/ipvs-connection.ts';
+import type { ConnectionLine } from '../../model/ipvs-connection.ts';
+import { isTemplate, parseConnectionLine, toConnectionEntry } from '../../model/ipvs-connection.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 import { readConnectionTable } from '../kernel/connection-table.ts';
 
@@ -26,48 +28,35 @@ export async function reportConnections(
   atMs: number,
   maxEntries = MAX_ENTRIES,
 ): Promise<ConnectionReport> {
-  const groups = new Map<string, { count: number; states: Record<string, number> }>();
+  const { found, isWhole } = await readConnectionTable(path, parseConnection, {
+    maxMs: MAX_READ_MS,
+    maxItems: maxEntries,
+  });
+  const byClient = Map.groupBy(found, (entry) =>
+    [entry.protocol, entry.client, entry.virtual, entry.virtualPort, entry.destination, entry.destinationPort].join(),
+  );
+  const groups = [...byClient.values()]
+    .toSorted((a, b) => b.length - a.length)
+    .slice(0, MAX_GROUPS)
+    .flatMap(toGroup);
+  return { schema: 1, at: atMs, read: found.length, isWhole, states: countStates(found), groups };
+}
+
+/** Leaves out persistence templates, which are not connections. */
+function parseConnection(line: string): ConnectionLine | undefined {
+  const entry = parseConnectionLine(line);
+  return entry === undefined || isTemplate(entry) ? undefined : entry;
+}
+
+function countStates(entries: readonly ConnectionLine[]): Record<string, number> {
   const states: Record<string, number> = {};
-  const { found, isWhole } = await readConnectionTable(path, parseLine, { maxMs: MAX_READ_MS, maxItems: maxEntries });
-  for (const { key, state } of found) {
-    const group = groups.get(key) ?? { count: 0, states: {} };
-    groups.set(key, group);
-    group.count += 1;
-    group.states[state] = (group.states[state] ?? 0) + 1;
-    states[state] = (states[state] ?? 0) + 1;
-  }
-  const busiest = [...groups].toSorted(([, a], [, b]) => b.count - a.count).slice(0, MAX_GROUPS);
-  return {
-    schema: 1,
-    at: atMs,
-    read: found.length,
-    isWhole,
-    states,
-    groups: busiest.map(([key, group]) => toConnectionGroup(key, group)),
-  };
+  for (const { state } of entries) states[state] = (states[state] ?? 0) + 1;
+  return states;
 }
 
-function parseLine(line: string): { readonly key: string; readonly state: string } | undefined {
-  const [protocol = '', client, , listener, port, realserver, realPort, state = ''] = line.split(/ +/, 8);
-  const key = [protocol, client, listener, port, realserver, realPort].join(' ');
-  return protocol === 'Pro' || state === '' ? undefined : { key, state };
-}
-
-function toConnectionGroup(
-  key: string,
-  { count, states }: { count: number; states: Record<string, number> },
-): ConnectionGroup {
-  const [protocol = '', client = '', listener = '', port = '', realserver = '', realPort = ''] = key.split(' ');
-  return {
-    protocol: protocol.toLowerCase(),
-    client: parseKernelAddress(client),
-    listener: formatKernelEndpoint(listener, port),
-    realserver: formatKernelEndpoint(realserver, realPort),
-    connections: count,
-    states,
-  };
-}
-
-function formatKernelEndpoint(kernelAddress: string, port: string): string {
-  return formatEndpoint(parseKernelAddress(kernelAddress), Number.parseInt(port, 16));
+function toGroup(entries: readonly ConnectionLine[]): ConnectionGroup | [] {
+  if (entries[0] === undefined) return [];
+  const { protocol, client, virtual, virtualPort, destination, destinationPort } = toConnectionEntry(entries[0]);
+  const [listener, realserver] = [formatEndpoint(virtual, virtualPort), formatEndpoint(destination, destinationPort)];
+  return { protocol, client, listener, realserver, connections: entries.length, states: countStates(entries) };
 }

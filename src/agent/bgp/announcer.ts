@@ -11,6 +11,7 @@ import {
   mapAnnouncedServices,
 } from '../../model/config/bgp.ts';
 import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
+import { SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
 import { formatTooFewDirectors, listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -29,7 +30,7 @@ const TICK_MS = 1_000;
 /** BIRD is asked again this soon after a change, so that `status` does not report a new route as missing. */
 const EXPORT_DELAY_MS = 100;
 /** The time for the routers to move the flows, and for the kernel to send its last connection sync message. */
-const LEAVE_MS = 3_000;
+const LEAVE_MS = SYNC_DELAY_MS;
 /** Added to the leases at a restart, because a busy director can need longer than a lease to load the agent. */
 const RESTART_GRACE_MS = 20_000;
 

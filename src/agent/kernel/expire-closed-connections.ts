@@ -4,9 +4,16 @@
  * wrongly matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends
  * sync messages with a short timeout to the local sync daemon. It expires the connections of blocked clients likewise.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Address } from '../../model/address.ts';
-import { CLOSED_TCP_STATES, parseKernelAddress, toKernelAddress } from '../../model/ipvs-connection.ts';
+import type { ConnectionLine } from '../../model/ipvs-connection.ts';
+import {
+  CLOSED_TCP_STATES,
+  parseConnectionLine,
+  toConnectionEntry,
+  toKernelAddress,
+} from '../../model/ipvs-connection.ts';
 import type { BlockRules } from '../wire/block.ts';
 import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
 import { createClientFilter, isDropped } from './blocked-connections.ts';
@@ -69,35 +76,23 @@ type LineParser = (line: string) => SyncedConnection | undefined;
  * @returns undefined unless the line is a closed TCP connection to one of these VIPs
  */
 export function parseClosedConnection(line: string, listeners: ReadonlySet<string>): SyncedConnection | undefined {
-  const fields = line.trimStart().split(/\s+/);
-  const [protocol, , , virtual = '', , , , state = ''] = fields;
-  return protocol === 'TCP' && listeners.has(virtual) && CLOSED_TCP_STATES.includes(state)
-    ? toConnection(fields)
-    : undefined;
+  const entry = parseConnectionLine(line);
+  const isClosed = entry?.protocol === 'tcp' && listeners.has(entry.virtual) && CLOSED_TCP_STATES.includes(entry.state);
+  return isClosed ? toConnection(entry) : undefined;
 }
 
 /** Returns a parser for the TCP connections that the rules drop. Persistence templates, with client port 0, stay. */
 export function createBlockedParser(rules: readonly BlockRules[]): LineParser {
   const isBlockedClient = createClientFilter(rules);
   return (line) => {
-    const fields = line.trimStart().split(/\s+/);
-    const [protocol, client = '', clientPort] = fields;
-    if (protocol !== 'TCP' || clientPort === '0000' || !isBlockedClient(client)) return undefined;
-    const connection = toConnection(fields);
+    const entry = parseConnectionLine(line);
+    if (entry?.protocol !== 'tcp' || entry.clientPort === 0 || !isBlockedClient(entry.client)) return undefined;
+    const connection = toConnection(entry);
     return connection !== undefined && isDropped(rules, connection) ? connection : undefined;
   };
 }
 
 /** Returns undefined for a tunnel between address families, which a sync message cannot describe. */
-function toConnection(fields: readonly string[]): SyncedConnection | undefined {
-  const [, client = '', clientPort = '', virtual = '', virtualPort = '', destination = '', port = ''] = fields;
-  if (destination.length !== virtual.length) return undefined;
-  return {
-    client: parseKernelAddress(client),
-    virtual: parseKernelAddress(virtual),
-    destination: parseKernelAddress(destination),
-    clientPort: Number.parseInt(clientPort, 16),
-    virtualPort: Number.parseInt(virtualPort, 16),
-    destinationPort: Number.parseInt(port, 16),
-  };
+function toConnection(entry: ConnectionLine): SyncedConnection | undefined {
+  return entry.destination.length === entry.virtual.length ? toConnectionEntry(entry) : undefined;
 }

@@ -2,16 +2,17 @@
  * Turns a line of a peer's connection table into an entry for the sync daemon. The line lacks the forwarding method and
  * the firewall mark, so they come from this director's configuration. Does no I/O.
  */
+
 import type { Config } from '../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
 import type { Listener } from '../../model/config/listen-address-schema.ts';
 import { acceptsPort, hasSeveralPorts } from '../../model/config/listeners.ts';
 import { PROBE_PORTS } from '../../model/config/via-vip-probes.ts';
 import type { Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { type ConnectionLine, isTemplate, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { OPEN_STATES, SYNC_FLAGS, type SyncEntry } from '../wire/ipvs-sync.ts';
 import type { Offer } from './messages.ts';
-import { getTemplateMark, isTemplate } from './offered-entries.ts';
+import { getTemplateMark } from './offered-entries.ts';
 
 /** An older kernel shows a timer that is overdue as a huge number. */
 const MAX_EXPIRY_SECONDS = 2 ** 25;

@@ -3,9 +3,10 @@
  * its connections are open. Another director's copy may have missed the close, and would revive the connection. Does no
  * I/O.
  */
+
 import type { Config } from '../../model/config/config.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
-import { type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { type ConnectionLine, isTemplate, toKernelAddress } from '../../model/ipvs-connection.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Offer } from './messages.ts';
 
@@ -77,11 +78,6 @@ function chooseShare(ids: readonly string[], report: InstanceReport | undefined,
 
 function isOpen(entry: ConnectionLine): boolean {
   return isTemplate(entry) || entry.state === 'ESTABLISHED' || entry.state === 'UDP';
-}
-
-/** Before Linux 4.19, a template has the first state of its protocol. */
-export function isTemplate({ clientPort, state }: ConnectionLine): boolean {
-  return clientPort === 0 && ['NONE', 'ASSURED', 'UDP'].includes(state);
 }
 
 /** The persistence template of a firewall mark service has the mark in the first 4 bytes of its virtual address. */

@@ -2,14 +2,11 @@
  * Protects this director's own entries from those of a peer that may be older. A MASTER keeps opening and closing
  * connections during a resync. The peer learns of a close only afterwards, so its entry would revive the connection.
  */
-import { MAX_REFRESH_PERIOD_MS } from '../../model/config/connection-sync.ts';
+import { MAX_REFRESH_PERIOD_MS, SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
 import { getConnectionKey, parseConnectionLine } from '../../model/ipvs-connection.ts';
 import type { ListTablePages } from '../kernel/connection-table.ts';
 import { hasPacketWithin, type ResolvedEntry } from './entry-resolver.ts';
 import { KeySet } from './key-set.ts';
-
-/** The kernel holds back a sync message for up to this long (ip_vs_sync.c, IPVS_SYNC_FLUSH_TIME). */
-const SYNC_DELAY_MS = 3_000;
 
 export interface OwnEntriesOptions {
   readonly listPages: ListTablePages;

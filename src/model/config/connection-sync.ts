@@ -20,10 +20,12 @@ export const SYNC_BY_PACKETS = [2, 50] as const;
 export const KERNEL_DEFAULT_TIMEOUTS = { tcpMs: 900_000, tcpFinMs: 120_000, udpMs: 300_000 } as const;
 
 /**
- * How long the kernel may hold back its last sync message, with a margin (ip_vs_sync.c: it checks every second for a
- * message that is two seconds old).
+ * How long the kernel may hold back its last sync message (ip_vs_sync.c: it checks every second for a message that is
+ * two seconds old).
  */
-export const SYNC_FLUSH_MS = 3_200;
+export const SYNC_DELAY_MS = 3_000;
+/** The time until that message has reached the other directors. */
+export const SYNC_FLUSH_MS = SYNC_DELAY_MS + 200;
 
 /**
  * The longest default refresh period. Without a resync, a director that has just started learns a connection only at its

@@ -36,3 +36,14 @@ it('groups connections by client, busiest first, and flags a truncated report', 
   await expect(reportConnections(join(path, 'below-a-file'), 5)).rejects.toThrow('ENOTDIR');
   expect(await reportConnections(join(folder, 'none'), 5)).toMatchObject({ read: 0, isWhole: true, groups: [] });
 });
+
+it('does not count persistence templates as connections', async () => {
+  const path = join(folder, 'with-templates');
+  const templates = `TCP 0A4D01FE 0000 0A4D0164 0050 0A4D0115 0050 ASSURED         590
+UDP 0A4D01FD 0000 0A4D0164 0035 0A4D0116 0035 UDP             590
+IP  0A4D01FE 0000 00000007 0000 0A4D0115 0000 NONE             50
+`;
+  writeFileSync(path, TABLE + templates);
+  const { read, groups } = await reportConnections(path, 5);
+  expect([read, groups.map(({ connections }) => connections)]).toEqual([4, [2, 1, 1]]);
+});

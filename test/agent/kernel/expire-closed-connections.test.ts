@@ -9,6 +9,9 @@ const line = (state: string, virtual = '0A4D0164', protocol = 'TCP'): string =>
 
 it('parses closed connections to the given VIPs from /proc/net/ip_vs_conn', () => {
   expect(parseClosedConnection(line('FIN_WAIT'), LISTENERS)).toEqual({
+    protocol: 'tcp',
+    state: 'FIN_WAIT',
+    expiresInSeconds: 102,
     client: '10.77.1.201',
     clientPort: 40_007,
     virtual: '10.77.1.100',

@@ -2,6 +2,7 @@
  * Takes a director out of the routers' next hops. The agent deletes its routes but keeps its sessions, and forwards the
  * packets that still arrive. The director may be stopped when they have ended and its last connections are synced.
  */
+import { SYNC_FLUSH_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import {
   findServiceAnnouncement,
@@ -18,9 +19,9 @@ import { type PollClock, pollUntil } from '../poll-clock.ts';
 export const DEFAULT_WITHDRAWAL_TIMEOUT_MS = 120_000;
 /**
  * The kernel updates its counters every 2 s and the agent reads them every second, so unchanged counters prove silence
- * only after 3 s. The kernel holds back a sync message for up to 3 s.
+ * only after 3 s. The last sync message must have arrived too.
  */
-const QUIET_MS = 4_000;
+const QUIET_MS = Math.max(4_000, SYNC_FLUSH_MS);
 const POLL_MS = 500;
 /** With this many new connections per second, some must reach another director within {@link QUIET_MS}. */
 const STEADY_CONNECTIONS = 3;

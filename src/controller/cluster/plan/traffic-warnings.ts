@@ -4,6 +4,7 @@ import { type Address, formatEndpoint } from '../../../model/address.ts';
 import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { KERNEL_DEFAULT_TIMEOUTS } from '../../../model/config/connection-sync.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
 import { formatDuration } from '../../../model/config/describe/setting.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
@@ -218,13 +219,11 @@ function warnOfReplacedMachines(before: Config, after: Config): TrafficWarning[]
     }));
 }
 
-/** The kernel's timeouts for idle connections, in milliseconds (ip_vs_proto_tcp.c, ip_vs_proto_udp.c). */
-const KERNEL_TIMEOUTS_MS = { tcp: 900_000, udp: 300_000 } as const;
-
 function warnOfKernelSettings(before: Config, after: Config): TrafficWarning[] {
   if (before.services.length === 0) return [];
   const warnings = (['tcp', 'udp'] as const).flatMap((protocol) => {
-    const getTimeout = ({ ipvs }: Config): number => ipvs.timeoutsMs[protocol] ?? KERNEL_TIMEOUTS_MS[protocol];
+    const getTimeout = ({ ipvs }: Config): number =>
+      ipvs.timeoutsMs[protocol] ?? KERNEL_DEFAULT_TIMEOUTS[`${protocol}Ms`];
     if (getTimeout(after) >= getTimeout(before)) return [];
     const limit = formatDuration(getTimeout(after));
     return [{ path: ['ipvs'], what: `ipvs: ${protocol} connections that are idle for ${limit} are cut` }];

@@ -1,8 +1,9 @@
 /**
  * Reads a director's established TCP connections to the given VIPs and ports from /proc/net/ip_vs_conn (ip_vs_conn.c).
  */
+
 import type { Address } from '../../../model/address.ts';
-import { CLOSED_TCP_STATES, toKernelAddress } from '../../../model/ipvs-connection.ts';
+import { CLOSED_TCP_STATES, parseConnectionLine, toKernelAddress } from '../../../model/ipvs-connection.ts';
 import { buildTableSearch } from './connection-table.ts';
 import type { Fact } from './host-fact-interface.ts';
 import { parseGrepOutput } from './limited-grep.ts';
@@ -51,9 +52,10 @@ export const establishedFact: Fact<EstablishedQuery, EstablishedConnections> = {
 };
 
 function parseConnection(line: string): [string, string] | undefined {
-  const [, client, listener, destination = ''] =
-    /^TCP +([0-9A-Fa-f:]+ [0-9A-F]+) ([0-9A-Fa-f:]+ [0-9A-F]+) ([0-9A-Fa-f:]+) /.exec(line) ?? [];
-  return client === undefined || listener === undefined ? undefined : [`${client} ${listener}`, destination];
+  const entry = parseConnectionLine(line);
+  if (entry === undefined) return undefined;
+  const { client, clientPort, virtual, virtualPort, destination } = entry;
+  return [`${client} ${toHexPort(clientPort)} ${virtual} ${toHexPort(virtualPort)}`, destination];
 }
 
 function toKernelEndpointPattern(endpoint: Endpoint): string {
