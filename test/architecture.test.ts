@@ -195,6 +195,27 @@ function findViolation(edge: Import): string | undefined {
 const files = globSync('src/**/*.{ts,tsx}', { cwd: ROOT }).sort();
 const edges = files.flatMap(readImports);
 
+/** Returns the files and the modules that these files load, directly or indirectly. */
+function listLoaded(entries: readonly string[]): string[] {
+  const reached = new Set(entries);
+  for (const file of reached) for (const { from, to, isType } of edges) if (from === file && !isType) reached.add(to);
+  return [...reached];
+}
+
+const HOST_ACCESS =
+  /(?<![.#\w])(set(Timeout|Interval|Immediate)\b|(process|performance|console|crypto)\.\w|fetch\(|Date\.now|new Date\(\)|Math\.random|random(UUID|Bytes|Int)\b|AbortSignal\.timeout)/g;
+
+/** Lists the places in which the code of these source files matches, apart from comments and import paths. */
+function findInCode(loaded: readonly string[], pattern: RegExp): string[] {
+  return loaded
+    .filter((name) => name.startsWith('src/'))
+    .flatMap((file) => {
+      const source = readFileSync(resolve(ROOT, file), 'utf8');
+      const code = parseSync(file, source).comments.reduce((text, { value }) => text.replace(value, ''), source);
+      return (code.replaceAll(/from '.*'/g, '').match(pattern) ?? []).map((found) => `${file}: ${found}`);
+    });
+}
+
 describe('architecture', () => {
   it('finds the source files and their imports', () => {
     expect(files.length).toBeGreaterThan(10);
@@ -225,11 +246,17 @@ describe('architecture', () => {
   });
 
   it("loads none of the controller's libraries into a director's processes, directly or indirectly", () => {
-    const reached = new Set(['src/agent.ts', 'src/vrrp-process.ts']);
-    for (const file of reached) for (const { from, to, isType } of edges) if (from === file && !isType) reached.add(to);
-    expect(reached.size).toBeGreaterThan(100);
+    const reached = listLoaded(['src/agent.ts', 'src/vrrp-process.ts']);
+    expect(reached.length).toBeGreaterThan(100);
     const heavy = ['zod', 'yaml', 'ssh2', 'ink', 'react', 'commander'];
-    expect([...reached].filter((name) => name !== 'zod/mini' && heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
+    expect(reached.filter((name) => name !== 'zod/mini' && heavy.includes(name.split('/')[0] ?? ''))).toEqual([]);
+  });
+
+  it('passes every clock, socket, file and random number to the supervisor', () => {
+    const loaded = listLoaded(['src/agent/supervisor.ts', 'src/agent/api/routes.ts']);
+    expect(loaded.filter((name) => name.startsWith('node:')).sort()).toEqual(['node:crypto', 'node:path', 'node:util']);
+    expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
+    expect(findInCode(['src/agent/main.ts'], HOST_ACCESS)).toContain('src/agent/main.ts: Math.random');
   });
 
   it('has no import cycles, not even between types', () => {

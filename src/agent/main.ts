@@ -1,31 +1,31 @@
 /** Starts the supervisor and its API on the real system, and reports readiness and liveness to systemd. */
 
-import { existsSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs';
+import { createConnection } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
-import { formatMetrics } from '../model/status/metrics.ts';
+import { reportConnections } from './api/connection-report.ts';
 import { readProcessUsage } from './api/cpu-and-memory-usage.ts';
 import { MetricsExporter } from './api/metrics-exporter.ts';
 import { startControlServer } from './api/server.ts';
+import { BIRD_SOCKET, BirdClient } from './bgp/bird-client.ts';
 import { createProbeFactory } from './checks/probes/probe-factory.ts';
-import type { AnnouncementNetwork } from './kernel/announcement-network.ts';
 import { systemClock } from './kernel/clock.ts';
-import type { ListConnections } from './kernel/connection-table.ts';
-import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
-import type { Firewall } from './kernel/firewall.ts';
-import type { Ipvs } from './kernel/ipvs.ts';
-import type { HasNeighbours, ResolveMacs } from './kernel/neighbours.ts';
+import { CONNECTION_TABLE } from './kernel/connection-table.ts';
+import { findLocalInterfaces } from './kernel/local-addresses.ts';
 import type { WatchMarkRules } from './kernel/nftables-events.ts';
-import type { Datagrams } from './kernel/peer-udp-sockets.ts';
 import type { ProbeSockets } from './kernel/probe-sockets.ts';
-import type { Sysctls } from './kernel/sysctls.ts';
+import { listProcessIds, readProcessWords } from './kernel/process-table.ts';
 import type { ServiceManager } from './kernel/systemd-notify.ts';
 import type { TcpConnector } from './kernel/tcp-connector.ts';
-import type { ConnectionTableAccess } from './resync/copy-table.ts';
+import { createChannels } from './notify/alerts/create-channels.ts';
+import { tlsTransport } from './resync/tls-transport.ts';
 import { EventFile } from './runtime/event-file.ts';
 import { Journal } from './runtime/journal.ts';
 import { readRunningRelease } from './runtime/running-release.ts';
 import { createProgramRunner, createScriptRunner } from './runtime/script-runner.ts';
 import { Supervisor } from './supervisor.ts';
+import type { SupervisorKernel } from './supervisor-system.ts';
 
 export interface AgentPaths {
   /** Path of config.json. The other state files are in the same folder. */
@@ -36,19 +36,9 @@ export interface AgentPaths {
   readonly sysctlFile: string;
 }
 
-export interface AgentSystem {
-  readonly ipvs: Ipvs;
-  readonly firewall: Firewall;
+export interface AgentSystem extends SupervisorKernel {
   readonly watchMarkRules: WatchMarkRules;
-  readonly resolveMacs: ResolveMacs;
-  readonly sysctls: Sysctls;
-  readonly closed: ClosedConnections;
-  readonly listConnections: ListConnections;
-  readonly connectionTable: ConnectionTableAccess;
-  readonly hasNeighbours: HasNeighbours;
-  readonly announcementNetwork: AnnouncementNetwork;
   readonly manager: ServiceManager;
-  readonly datagrams: Datagrams;
   readonly peerSockets: ProbeSockets;
   readonly streams: TcpConnector;
 }
@@ -62,41 +52,42 @@ export async function runAgent(
   system: AgentSystem,
   write: (line: string) => void,
 ): Promise<() => Promise<void>> {
-  const { ipvs, firewall, resolveMacs, sysctls, closed, manager, datagrams, peerSockets, streams } = system;
+  const { ipvs, manager, peerSockets, streams } = system;
   const clock = systemClock;
-  const events = new EventFile(join(dirname(paths.config), 'events.jsonl'), (message) => write(`<3>${message}\n`));
+  const stateFolder = dirname(paths.config);
+  const events = new EventFile({ clock, fs }, join(stateFolder, 'events.jsonl'), (message) => write(`<3>${message}\n`));
   const journal = new Journal(write, () => clock.wall(), events);
   const runProgram = createProgramRunner(findHelperPath());
   const supervisor = new Supervisor({
+    ...system,
     clock,
-    random: Math.random,
-    ipvs,
-    firewall,
-    resolveMacs,
-    datagrams,
-    sysctls,
-    sysctlFile: paths.sysctlFile,
-    closed,
-    listConnections: system.listConnections,
-    connectionTable: system.connectionTable,
-    hasNeighbours: system.hasNeighbours,
-    announcementNetwork: system.announcementNetwork,
+    afterInput: setImmediate,
+    fs,
     journal,
+    random: Math.random,
+    createUuid: randomUUID,
+    connectVrrp: () => createConnection(paths.vrrpSocket),
+    bird: new BirdClient(BIRD_SOCKET),
+    resyncTransport: tlsTransport,
+    createChannels,
+    processTable: { listProcessIds, readProcessWords },
+    findLocalInterfaces,
+    reportConnections: () => reportConnections(CONNECTION_TABLE, clock.wall()),
+    readProcessUsage,
     createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),
     runScript: createScriptRunner(findHelperPath()),
     runProgram,
     configPath: paths.config,
-    stateFolder: dirname(paths.config),
+    stateFolder,
     runtimeFolder: dirname(paths.socket),
-    vrrpSocket: paths.vrrpSocket,
+    sysctlFile: paths.sysctlFile,
     handoverMark: paths.handover,
     release: readRunningRelease(import.meta.dirname),
   });
   await supervisor.start();
   const stopWatchingMarks = system.watchMarkRules(() => supervisor.checkMarks());
-  const control = await startControlServer(paths.socket, { supervisor, journal, wall: () => clock.wall() });
-  const renderMetrics = (): string => formatMetrics(supervisor.state(), readProcessUsage());
-  const metrics = new MetricsExporter({ journal, stored: () => supervisor.stored, text: renderMetrics });
+  const control = await startControlServer(paths.socket, supervisor);
+  const metrics = new MetricsExporter({ journal, stored: () => supervisor.stored, text: () => supervisor.metrics() });
   void metrics.refresh();
   manager.ready();
   const stopWatchdog = feedWatchdog(manager);
@@ -129,5 +120,5 @@ function findHelperPath(): string {
     resolve(here, 'native', process.arch, 'lvs-run'),
     resolve(here, '../../dist/native', process.arch, 'lvs-run'),
   ];
-  return candidates.find((path) => existsSync(path)) ?? resolve(here, 'lvs-run');
+  return candidates.find((path) => fs.existsSync(path)) ?? resolve(here, 'lvs-run');
 }

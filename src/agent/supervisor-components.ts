@@ -1,9 +1,8 @@
 /** Creates the supervisor's components and connects them to each other. */
 
-import { dirname } from 'node:path';
 import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
-import { Announcer, type AnnouncerOptions } from './bgp/announcer.ts';
+import { Announcer } from './bgp/announcer.ts';
 import type { AgentObservation } from './bgp/situation-reader.ts';
 import { BlockManager } from './blocks/block-manager.ts';
 import { PathProber } from './checks/path-prober.ts';
@@ -15,52 +14,21 @@ import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
 import { RefusalGuard } from './failover/refusal-guard.ts';
 import { RestraintManager } from './failover/restraint-manager.ts';
-import { HoldManager, type HoldManagerOptions } from './failover/takeover-hold-manager.ts';
-import type { RunScript } from './failover/tracked-scripts.ts';
+import { HoldManager } from './failover/takeover-hold-manager.ts';
 import { Trackers } from './failover/trackers.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
 import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
 import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
-import { LocalDelivery, type LocalDeliveryOptions } from './ipvs/local-delivery.ts';
+import { LocalDelivery } from './ipvs/local-delivery.ts';
 import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
-import type { ListConnections } from './kernel/connection-table.ts';
-import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
-import type { HasNeighbours } from './kernel/neighbours.ts';
-import type { Sysctls } from './kernel/sysctls.ts';
-import { NotificationDispatcher, type NotificationDispatcherOptions } from './notify/dispatcher.ts';
+import { NotificationDispatcher } from './notify/dispatcher.ts';
 import { OverrideManager } from './overrides/override-manager.ts';
 import { OverrideStore } from './overrides/override-store.ts';
-import type { ConnectionTableAccess } from './resync/copy-table.ts';
 import { ResyncManager } from './resync/resync-manager.ts';
+import type { SupervisorSystem } from './supervisor-system.ts';
 import type { FromVrrp, ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
-
-export interface ComponentsOptions
-  extends Pick<IpvsControllerOptions, 'clock' | 'random' | 'ipvs' | 'firewall' | 'journal' | 'createProbe'>,
-    Pick<NotificationDispatcherOptions, 'runProgram'>,
-    Pick<LocalDeliveryOptions, 'resolveMacs'>,
-    Pick<AnnouncerOptions, 'announcementNetwork'>,
-    Pick<HoldManagerOptions, 'datagrams'> {
-  readonly sysctls: Sysctls;
-  /** Path of the file in which `lvsctl apply` saves the sysctls of this director. */
-  readonly sysctlFile: string;
-  readonly closed: ClosedConnections;
-  readonly listConnections: ListConnections;
-  readonly connectionTable: ConnectionTableAccess;
-  readonly hasNeighbours: HasNeighbours;
-  readonly runScript: RunScript;
-  /** Path of config.json; last-good.json is in the same folder. */
-  readonly configPath: string;
-  /**
-   * The folder for persistent state: overrides.json, removals.json, blocks.json, holds.json, table.json, the key for
-   * messages between agents, and the notification state.
-   */
-  readonly stateFolder: string;
-  /** Folder of state that is valid until reboot, such as relays.json and sysctls.json. */
-  readonly runtimeFolder: string;
-  readonly vrrpSocket: string;
-}
 
 /** Callbacks that the supervisor provides for tasks that involve several of its components. */
 export interface SupervisorHooks {
@@ -102,21 +70,19 @@ export class Components {
   readonly announcer: Announcer;
   readonly #hashTables: HashTableKeeper;
 
-  constructor(options: ComponentsOptions, hooks: SupervisorHooks) {
-    const { clock, journal, runScript, stateFolder, configPath } = options;
-    const wall = (): number => clock.wall();
+  constructor(options: SupervisorSystem, hooks: SupervisorHooks) {
+    const { journal, stateFolder } = options;
     const config = () => this.activeConfig.stored?.config ?? null;
     const send = (message: ToVrrp): boolean => this.vrrpClient.send(message);
-    const overrideStore = new OverrideStore({ folder: stateFolder, journal, wall });
+    const overrideStore = new OverrideStore({ ...options, folder: stateFolder });
     this.temporarySysctls = this.#createTemporarySysctls(options);
     this.sysctlMonitor = new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name));
     this.activeConfig = new ActiveConfig({
-      configPath,
-      journal,
+      ...options,
       apply: hooks.apply,
       onConfirmed: (stored) => this.holdManager.configure(stored),
     });
-    this.servedListeners = new ServedListeners(stateFolder, journal);
+    this.servedListeners = new ServedListeners(options, stateFolder);
     this.localDelivery = this.#createLocalDelivery(options);
     this.#hashTables = this.#createHashTables(options);
     this.announcer = this.#createAnnouncer(options, hooks);
@@ -124,9 +90,8 @@ export class Components {
     const { prober } = this.ipvsController;
     this.pathProber = this.#createPathProber(options);
     this.overrides = new OverrideManager({
+      ...options,
       store: overrideStore,
-      journal,
-      wall,
       config,
       apply: (cause) => this.ipvsController.reconcile(cause),
       isAnyPeerOutOfSync: () => this.holdManager.peerSync.isAnyPeerOutOfSync,
@@ -145,21 +110,20 @@ export class Components {
       failsAllChecks: () => prober.failsAll,
     });
     this.keyRotation = new KeyRotator({
-      paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${dirname(configPath)}/last-good.json` },
-      clock,
-      journal,
+      ...options,
+      paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` },
       send,
       peerHasConfig: (director, stored) => this.holdManager.peerSync.peerHasConfig(director, stored),
       reports: () => this.vrrpClient.instances,
     });
-    this.trackers = new Trackers({ clock, journal, runScript, prober, send });
+    this.trackers = new Trackers({ ...options, prober, send });
     this.notifications = new NotificationDispatcher({ ...options, prober });
     this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
     this.vrrp = new VrrpRequests(this.vrrpClient, journal);
     this.handOvers = this.#createHandOvers(options, config);
   }
 
-  #createStepDown({ clock, journal }: ComponentsOptions): AutomaticStepDown {
+  #createStepDown({ clock, journal }: SupervisorSystem): AutomaticStepDown {
     return new AutomaticStepDown({
       clock,
       journal,
@@ -173,16 +137,15 @@ export class Components {
     });
   }
 
-  #createHashTables({ ipvs, journal, runtimeFolder }: ComponentsOptions): HashTableKeeper {
+  #createHashTables(options: SupervisorSystem): HashTableKeeper {
     return new HashTableKeeper({
-      ipvs,
-      journal,
-      path: `${runtimeFolder}/hash-weights.json`,
+      ...options,
+      path: `${options.runtimeFolder}/hash-weights.json`,
       keepingConnections: (work) => withoutConnectionExpiry(this.temporarySysctls, work),
     });
   }
 
-  #createAnnouncer(options: ComponentsOptions, { getReconciledMs }: SupervisorHooks): Announcer {
+  #createAnnouncer(options: SupervisorSystem, { getReconciledMs }: SupervisorHooks): Announcer {
     const { clock } = options;
     const observe = (): AgentObservation => {
       const { prober, policies, view, sync, hasMarks } = this.ipvsController;
@@ -211,7 +174,7 @@ export class Components {
     });
   }
 
-  #createHoldManager(options: ComponentsOptions, overrideStore: OverrideStore): HoldManager {
+  #createHoldManager(options: SupervisorSystem, overrideStore: OverrideStore): HoldManager {
     return new HoldManager({
       ...options,
       send: (message) => this.vrrpClient.send(message),
@@ -233,17 +196,15 @@ export class Components {
     });
   }
 
-  #createResync({ clock, journal, connectionTable, ipvs }: ComponentsOptions): ResyncManager {
+  #createResync(options: SupervisorSystem): ResyncManager {
     return new ResyncManager({
-      clock,
-      journal,
-      connectionTable,
+      ...options,
       peers: () => this.holdManager.peerSync.contacts,
       keys: () => this.holdManager.peerSync.keys,
       reports: () => this.vrrpClient.instances,
       relayedVips: () => this.handOvers.relayedVips,
       table: () => this.ipvsController.view.entries,
-      readTimeouts: () => ipvs.timeouts(),
+      readTimeouts: () => options.ipvs.timeouts(),
       canLoad: () =>
         this.ipvsController.sync?.hears === true &&
         (this.vrrpClient.report !== undefined || this.activeConfig.stored?.config.instances.length === 0),
@@ -251,7 +212,7 @@ export class Components {
     });
   }
 
-  #createRestraints({ clock, hasNeighbours }: ComponentsOptions): RestraintManager {
+  #createRestraints({ clock, hasNeighbours }: SupervisorSystem): RestraintManager {
     return new RestraintManager({
       observe: () => ({
         nowMs: clock.now(),
@@ -265,7 +226,7 @@ export class Components {
     });
   }
 
-  #createLocalDelivery(options: ComponentsOptions): LocalDelivery {
+  #createLocalDelivery(options: SupervisorSystem): LocalDelivery {
     return new LocalDelivery({
       ...options,
       temporarySysctls: this.temporarySysctls,
@@ -273,15 +234,15 @@ export class Components {
     });
   }
 
-  #createTemporarySysctls({ sysctls, journal, runtimeFolder }: ComponentsOptions): TemporarySysctls {
-    return new TemporarySysctls(sysctls, journal, `${runtimeFolder}/sysctls.json`, (name) => {
+  #createTemporarySysctls(options: SupervisorSystem): TemporarySysctls {
+    return new TemporarySysctls(options, options.sysctls, `${options.runtimeFolder}/sysctls.json`, (name) => {
       const config = this.activeConfig.stored?.config;
       return config === undefined ? undefined : listIpvsSysctls(config)[name];
     });
   }
 
   #createIpvsController(
-    options: ComponentsOptions,
+    options: SupervisorSystem,
     overrideStore: OverrideStore,
     hooks: SupervisorHooks,
   ): IpvsController {
@@ -310,7 +271,7 @@ export class Components {
     });
   }
 
-  #createPathProber(options: ComponentsOptions): PathProber {
+  #createPathProber(options: SupervisorSystem): PathProber {
     const { prober, policies } = this.ipvsController;
     return new PathProber({
       ...options,
@@ -321,16 +282,11 @@ export class Components {
     });
   }
 
-  #createHandOvers(options: ComponentsOptions, config: () => StoredConfig['config'] | null): HandOverManager {
-    const { clock, journal } = options;
+  #createHandOvers(options: SupervisorSystem, config: () => StoredConfig['config'] | null): HandOverManager {
     return new HandOverManager({
-      journal,
-      wall: () => clock.wall(),
+      ...options,
       config,
       temporarySysctls: this.temporarySysctls,
-      closed: options.closed,
-      now: () => clock.now(),
-      listConnections: options.listConnections,
       hasRelayEnded: (vips) => this.holdManager.peerSync.hasRelayEnded(vips),
       folder: options.runtimeFolder,
       self: () => this.activeConfig.stored?.self ?? '',
@@ -342,7 +298,7 @@ export class Components {
     });
   }
 
-  #buildPolicyHooks({ journal }: ComponentsOptions): IpvsControllerOptions['policy'] {
+  #buildPolicyHooks({ journal }: SupervisorSystem): IpvsControllerOptions['policy'] {
     return {
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
       onEvent: ({ level, code, message, service }) => journal.record(level, code, message, { service: service.name }),
@@ -355,12 +311,12 @@ export class Components {
   }
 
   #createVrrpClient(
-    { clock, journal, vrrpSocket }: ComponentsOptions,
+    { clock, journal, connectVrrp }: SupervisorSystem,
     getInitialMessages: SupervisorHooks['getInitialMessages'],
   ): VrrpClient {
     const transitions: Extract<FromVrrp, { type: 'transition' }>[] = [];
     return new VrrpClient({
-      path: vrrpSocket,
+      connectVrrp,
       clock,
       getInitialMessages,
       onTransition: (transition) => {

@@ -1,12 +1,15 @@
 /** Plays each side of a recorded resync of release 0.17.0 to this release, over TLS with the recorded parameters. */
+
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { connect, createServer } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { ChannelListener, connectChannel } from '../../src/agent/resync/channel.ts';
+import { systemClock } from '../../src/agent/kernel/clock.ts';
+import { Channel } from '../../src/agent/resync/channel.ts';
 import { copyTable } from '../../src/agent/resync/copy-table.ts';
 import { serveTable } from '../../src/agent/resync/serve-table.ts';
+import { tlsTransport } from '../../src/agent/resync/tls-transport.ts';
 import { FakeConnectionTable } from '../agent/kernel/fakes/fake-connection-table.ts';
 import { openFixtures } from './released.ts';
 
@@ -27,7 +30,7 @@ it('copies the table of that release, with the same requests', async () => {
   });
   await once(server.listen(port, host), 'listening');
   onTestFinished(() => server.close());
-  const channel = await connectChannel(host, host, keys);
+  const channel = new Channel(systemClock, await tlsTransport.connect(host, host, keys));
   onTestFinished(() => channel.close());
   const { config } = readJsonFixture('director/state/config.json');
   await copyTable({ ...table, channel, config, endpoint: { id: 1 }, hasStarted: false, now: () => 0, onProgress() {} });
@@ -45,8 +48,8 @@ it('serves its table to that release, with the same replies', async () => {
   const counters = [{ service: { id: {} }, destinations: [{ active: size, inactive: 0, persistent: 0 }] }];
   const select = () => ({ entries: 'current', includes: ({ state }) => state !== 'CLOSE' });
   const source = { ...table, select, table: () => counters, readTimeouts: async () => timeouts, now: () => 0 };
-  const onChannel = (channel) => serveTable(channel, source).catch(() => {});
-  const listener = new ChannelListener({ keys: () => keys, isPeer: () => true, onChannel });
+  const onStream = (stream) => serveTable(new Channel(systemClock, stream), source).catch(() => {});
+  const listener = tlsTransport.createListener({ keys: () => keys, isPeer: () => true, onStream });
   listener.bind(host);
   onTestFinished(() => listener.bind(undefined));
   await expect.poll(() => listener.isListening).toBe(true);

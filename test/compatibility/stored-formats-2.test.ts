@@ -1,4 +1,5 @@
 /** The files that release 0.6.0 added to those of stored-formats.test.ts must also open whole. */
+
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -19,6 +20,7 @@ import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts
 import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { parseShareRecords } from '../../src/controller/host/facts/cluster-shares.ts';
 import { pathProbeReport } from '../../src/model/status/path-probe-report.ts';
+import { createRuntime } from '../agent/runtime-fixture.ts';
 import { RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
 
@@ -40,7 +42,7 @@ describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
   });
 
   it('blocks.json, with a timed, a permanent and an ended block', () => {
-    const { records } = new BlockStore(folder, journal, wall);
+    const { records } = new BlockStore(createRuntime({ journal, wall }), folder);
     expect(records).toEqual(readStored('blocks.json'));
     expect(records.map(({ network }) => network)).toEqual(['2001:db8::7', '198.51.100.7', '192.0.2.0/24']);
   });
@@ -48,43 +50,45 @@ describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
   it('names.json', () => {
     const hashes = readStored('names.json').history.flatMap((naming) => naming.hashes);
     expect(hashes).toHaveLength(2);
-    expect(new OverrideStore({ folder, journal, wall }).knownConfigs).toEqual(hashes);
+    expect(new OverrideStore(createRuntime({ folder, journal, wall })).knownConfigs).toEqual(hashes);
   });
 
   it('replaced-config.json, which is a copy of config.json', () => {
     copyFileSync(join(folder, 'config.json'), join(folder, 'replaced-config.json'));
     const use = vi.fn();
-    consumeReplacedConfig(folder, journal, use);
+    consumeReplacedConfig(createRuntime({ journal }), folder, use);
     expect(use.mock.calls).toEqual([[readStored('config.json')]]);
   });
 
   it('joining.json', () => {
-    const { states } = new JoinHolds(folder, journal);
+    const { states } = new JoinHolds(createRuntime({ journal }), folder);
     expect(states).toHaveLength(2);
     expect(states).toMatchObject(readStored('joining.json'));
   });
 
   it('served.json', () => {
-    const served = new ServedListeners(folder, journal);
+    const served = new ServedListeners(createRuntime({ journal }), folder);
     served.configure(readStored('config.json').config);
     expect(served.neverServed).toEqual([]);
   });
 
   it('local-listeners.json', () => {
-    expect(new LocalListenerStore(folder, journal).listeners).toEqual([readStored('local-listeners.json')[0].listener]);
+    expect(new LocalListenerStore(createRuntime({ journal }), folder).listeners).toEqual([
+      readStored('local-listeners.json')[0].listener,
+    ]);
   });
 
   it('alert-failures.json and alert-incidents.json', () => {
-    const failure = new FailureStore(join(folder, 'alert-failures.json'), journal).get('webhook');
+    const failure = new FailureStore(createRuntime({ journal }), join(folder, 'alert-failures.json')).get('webhook');
     expect({ webhook: failure }).toEqual(readStored('alert-failures.json'));
-    const incidents = new OpenIncidents(join(folder, 'alert-incidents.json'), journal).list();
+    const incidents = new OpenIncidents(createRuntime({ journal }), join(folder, 'alert-incidents.json')).list();
     expect(incidents).toHaveLength(2);
     expect(incidents).toEqual(readStored('alert-incidents.json'));
   });
 
   it('boot.json and last-boot.json', () => {
     const onReboot = vi.fn();
-    detectReboot({ stateFolder: folder, runtimeFolder: folder }, journal, onReboot);
+    detectReboot(createRuntime({ journal, stateFolder: folder, runtimeFolder: folder }), onReboot);
     expect(onReboot).not.toHaveBeenCalled();
     expect(readStored('boot.json')).toBe(readJsonFixture('director/run/boot.json'));
   });

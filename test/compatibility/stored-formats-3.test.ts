@@ -1,5 +1,6 @@
 /** The files that release 0.17.0 added to those of the earlier formats must also open whole. */
-import { statSync, writeFileSync } from 'node:fs';
+
+import fs, { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -13,22 +14,23 @@ import { isFirewalldRule } from '../../src/controller/host/desired/firewall-scri
 import { HEADER_MARK } from '../../src/controller/host/desired/managed-file.ts';
 import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
 import { routingDaemonFact } from '../../src/controller/host/facts/routing-daemon.ts';
+import { createRuntime } from '../agent/runtime-fixture.ts';
 import { openFixtures } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
 
 const fixtures = openFixtures('0.17.0');
 const { getFixturePath, readFixture, readJsonFixture } = fixtures;
-const { folder, journal, wall, readStored } = copyStoredFiles(fixtures);
+const { folder, journal, readStored } = copyStoredFiles(fixtures);
 const configPath = join(folder, 'config.json');
 
 it('withdrawal.json', () => {
-  const { state } = new WithdrawalStore(folder, journal, wall());
+  const { state } = new WithdrawalStore(createRuntime({ journal }), folder);
   expect(state).toEqual({ ...readStored('withdrawal.json'), reason: 'new card', writeError: null });
 });
 
 it('config.json with announcements', () => {
   writeFileSync(configPath, readFixture('bgp/config.json'));
-  expect(new ConfigStore(configPath, journal).load()).toEqual({
+  expect(new ConfigStore(createRuntime({ journal }), configPath).load()).toEqual({
     stored: readJsonFixture('bgp/config.json'),
     error: null,
   });
@@ -39,7 +41,7 @@ it('config-vrrp.json', () => {
   const { ino, size, mtimeNs } = statSync(configPath, { bigint: true });
   const cache = { ...readStored('config-vrrp.json'), source: `${ino} ${size} ${mtimeNs}` };
   writeFileSync(join(folder, 'config-vrrp.json'), JSON.stringify(cache));
-  expect(readVrrpConfig(configPath)).toEqual(cache);
+  expect(readVrrpConfig(fs, configPath)).toEqual(cache);
 });
 
 it('hash-weights.json, which gives the same table digest', () => {
@@ -49,7 +51,7 @@ it('hash-weights.json, which gives the same table digest', () => {
   };
   const readDigest = (name: string, drainedWeight: number) => {
     const destinations = [{ destination: { address: '10.77.1.22', port: 80, weight: drainedWeight } }];
-    const keeper = new HashTableKeeper({ path: join(folder, name), journal });
+    const keeper = new HashTableKeeper(createRuntime({ path: join(folder, name), journal }));
     return keeper.createDigester(
       [{ name: 'http', service, hashWeights: new Map() }],
       [{ service, destinations }],

@@ -1,6 +1,7 @@
 /** Every file that a release stored must open whole: with its data, and without an error in the journal. */
+
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, readdirSync } from 'node:fs';
+import fs, { cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -39,6 +40,7 @@ import { agentState } from '../../src/model/status/agent-state.ts';
 import { alert } from '../../src/model/status/alert.ts';
 import { agentEvent } from '../../src/model/status/event.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
+import { createRuntime } from '../agent/runtime-fixture.ts';
 import { findFirstDifference, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
@@ -89,7 +91,7 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
   const { folder, journal, log, wall, readStored } = copyStoredFiles(fixtures);
 
   it('config.json', () => {
-    const { stored, error } = new ConfigStore(join(folder, 'config.json'), journal).load();
+    const { stored, error } = new ConfigStore(createRuntime({ journal }), join(folder, 'config.json')).load();
     expect(error).toBeNull();
     expect(stored).toMatchObject(readJsonFixture('director/state/config.json'));
   });
@@ -102,20 +104,22 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
   it('overrides.json and removals.json', () => {
     const overrides = readStored('overrides.json');
     const removals = readStored('removals.json');
-    const { overrideSet } = new OverrideStore({ folder, journal, wall });
+    const { overrideSet } = new OverrideStore(createRuntime({ folder, journal, wall }));
     const { overridden } = RECORDED[release];
     expect(overrideSet).toEqual({ overrides: overrides.slice(-overridden.length), removals });
     expect(overrideSet.overrides.map(({ realserver }) => realserver)).toEqual(overridden);
   });
 
   it('holds.json', () => {
-    const store = new HoldStore({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false });
+    const store = new HoldStore(
+      createRuntime({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false }),
+    );
     expect(store.all).toEqual(readJsonFixture('director/state/holds.json'));
     expect(store.all).toHaveLength(1);
   });
 
   it.each(['notified.json', 'alerted.json', 'services-notified.json'])('%s', (name) => {
-    const store = new LastNotifiedStore(join(folder, name), journal);
+    const store = new LastNotifiedStore(createRuntime({ journal }), join(folder, name));
     const entries = Object.entries(readStored(name));
     expect(entries.length).toBeGreaterThan(1);
     for (const [key, value] of entries) expect(store.get(key)).toEqual(value);
@@ -123,11 +127,16 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
 
   it('hmac.json', () => {
     const paths = { hmacState: join(folder, 'hmac.json'), lastGood: join(folder, 'last-good.json') };
-    expect(readHmacState(paths)).toEqual(readStored('hmac.json'));
+    expect(readHmacState(fs, paths)).toEqual(readStored('hmac.json'));
   });
 
   it('sysctls.json', () => {
-    const sysctls = new TemporarySysctls(new FakeSysctls(), journal, join(folder, 'sysctls.json'), () => undefined);
+    const sysctls = new TemporarySysctls(
+      createRuntime({ journal }),
+      new FakeSysctls(),
+      join(folder, 'sysctls.json'),
+      () => undefined,
+    );
     expect(sysctls.all).toEqual(RECORDED[release].sysctls);
   });
 
@@ -145,18 +154,20 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
   it('spooled alerts, which are also the webhook bodies', () => {
     const stored = readdirSync(join(folder, 'alerts')).map((name) => readStored(`alerts/${name}`).alert);
     expect(stored).toHaveLength(RECORDED[release].alerts);
-    expect(new Spool({ folder: join(folder, 'alerts'), journal, wall }).pending('webhook')).toEqual(stored);
+    expect(new Spool(createRuntime({ folder: join(folder, 'alerts'), journal, wall })).pending('webhook')).toEqual(
+      stored,
+    );
     expect(stored.map((body) => alert.parse(body))).toEqual(stored);
   });
 
   it('events.jsonl', () => {
     const stored = readFixtureLines('director/state/events.jsonl').map((line) => JSON.parse(line));
-    const events = new EventFile(join(folder, 'events.jsonl'), (message) => log.push(message)).read();
+    const events = new EventFile(createRuntime(), join(folder, 'events.jsonl'), (message) => log.push(message)).read();
     expect(events.map((event) => agentEvent.parse(event))).toEqual(stored);
   });
 
   it('exchange.key', () => {
-    const keys = new PeerSyncKeys(join(folder, 'exchange.key'), wall);
+    const keys = new PeerSyncKeys(createRuntime({ wall }), join(folder, 'exchange.key'));
     const hex = keys.all.map((key) => Buffer.from(key).toString('hex'));
     expect([keys.id, ...hex]).toEqual(readFixtureLines('director/state/exchange.key'));
   });

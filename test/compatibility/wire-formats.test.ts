@@ -1,6 +1,7 @@
 /** An agent of any release runs beside a newer one, so its messages must still be read, and written the same way. */
 
 import { createHmac } from 'node:crypto';
+import { createConnection } from 'node:net';
 import { describe, expect, it, vi } from 'vitest';
 import { parseBlockRecords } from '../../src/agent/blocks/block-schema.ts';
 import { parseConfigRequest } from '../../src/agent/config/config-changes.ts';
@@ -126,7 +127,7 @@ describe.each(RELEASES)(
       const fixture = new AgentFixture();
       const vrrp = await fixture.startVrrp();
       const client = new VrrpClient({
-        path: fixture.vrrpSocket,
+        connectVrrp: () => createConnection(fixture.vrrpSocket),
         clock: systemClock,
         getInitialMessages: () => [],
         onReport,

@@ -4,30 +4,23 @@ import * as z from 'zod/mini';
 import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../model/config/field-schemas.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { compactState } from '../../model/status/compact-state.ts';
-import { formatMetrics } from '../../model/status/metrics.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import { parseConfigRequest } from '../config/config-changes.ts';
 import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/takeover-hold-schema.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
-import { CONNECTION_TABLE } from '../kernel/connection-table.ts';
 import { HttpError } from '../runtime/http-error.ts';
-import type { Journal } from '../runtime/journal.ts';
 import { validate } from '../runtime/json-validator.ts';
 import type { Supervisor } from '../supervisor.ts';
+import type { Components } from '../supervisor-components.ts';
+import type { SupervisorSystem } from '../supervisor-system.ts';
 import { addBlocks, removeBlocks } from './block-routes.ts';
-import { reportConnections } from './connection-report.ts';
-import { readProcessUsage } from './cpu-and-memory-usage.ts';
-import { STREAM_INTERVAL_MS } from './state-stream.ts';
+import { STREAM_INTERVAL_MS, streamState } from './state-stream.ts';
 import { announce, withdraw } from './withdrawal-routes.ts';
 
 /** Size limits for request bodies. A PUT has a configuration and a few more fields. */
 export const MAX_BODY_BYTES = { put: INPUT_LIMITS.agentConfigBytes, post: 262_144 } as const;
 
-export interface ApiContext {
-  readonly supervisor: Supervisor;
-  readonly journal: Journal;
-  readonly wall: () => number;
-}
+type ApiContext = SupervisorSystem & Pick<Components, keyof Components> & { readonly supervisor: Supervisor };
 
 export interface ApiRequest {
   readonly method: string;
@@ -50,31 +43,29 @@ type Handler = (agent: ApiContext, request: ApiRequest) => Promise<ApiResponse> 
 const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/state': { GET: getState },
   '/v1/state/stream': { GET: getStateStream },
-  '/v1/connections': {
-    GET: async ({ wall }) => ({ json: await reportConnections(CONNECTION_TABLE, wall()) }),
-  },
+  '/v1/connections': { GET: async ({ reportConnections }) => ({ json: await reportConnections() }) },
   '/v1/events': { GET: getEvents },
   '/v1/metrics': {
-    GET: ({ supervisor }) => ({ text: formatMetrics(supervisor.state(), readProcessUsage()), type: EXPOSITION_TYPE }),
+    GET: ({ supervisor }) => ({ text: supervisor.metrics(), type: EXPOSITION_TYPE }),
   },
   '/v1/config': { PUT: putConfig(false) },
   '/v1/config/restore': { PUT: putConfig(true) },
-  '/v1/alerts/test': { POST: async ({ supervisor }) => ({ json: await supervisor.testAlerts() }) },
-  '/v1/checks/run': { POST: ({ supervisor }) => ({ json: { started: supervisor.runNewChecks() } }) },
+  '/v1/alerts/test': { POST: async ({ notifications }) => ({ json: await notifications.testAlerts() }) },
+  '/v1/checks/run': { POST: ({ ipvsController }) => ({ json: { started: ipvsController.prober.runNewProbes() } }) },
   '/v1/drain': { POST: drain },
   '/v1/undrain': { POST: undrain },
   '/v1/weight': { POST: setWeight },
-  '/v1/blocks': { GET: ({ supervisor }) => ({ json: { blocks: supervisor.blocks.state } }) },
-  '/v1/block': { POST: ({ supervisor }, { body }) => addBlocks(supervisor.blocks, body) },
-  '/v1/unblock': { POST: ({ supervisor }, { body }) => removeBlocks(supervisor.blocks, body) },
-  '/v1/withdraw': { POST: ({ supervisor, wall }, { body }) => withdraw(supervisor.announcer, body, wall()) },
-  '/v1/announce': { POST: ({ supervisor }) => announce(supervisor.announcer) },
+  '/v1/blocks': { GET: ({ blocks }) => ({ json: { blocks: blocks.state } }) },
+  '/v1/block': { POST: ({ blocks }, { body }) => addBlocks(blocks, body) },
+  '/v1/unblock': { POST: ({ blocks }, { body }) => removeBlocks(blocks, body) },
+  '/v1/withdraw': { POST: ({ announcer, clock }, { body }) => withdraw(announcer, body, clock.wall()) },
+  '/v1/announce': { POST: ({ announcer }) => announce(announcer) },
   '/v1/yield': { POST: stepDown },
   '/v1/hold': { POST: hold },
   '/v1/release': { POST: release },
   '/v1/probe': { POST: probePaths },
   '/v1/record': { POST: record },
-  '/v1/resync': { POST: resync },
+  '/v1/resync': { POST: requestResync },
   '/v1/lame-duck/end': { POST: endLameDuck },
   '/v1/relay/end': { POST: endRelay },
 };
@@ -83,7 +74,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
  * Passes an API request to the handler for its path and method, and returns the response.
  * @throws HttpError or ValidationError
  */
-export async function routeRequest(agent: ApiContext, request: ApiRequest): Promise<ApiResponse> {
+export async function routeRequest(supervisor: Supervisor, request: ApiRequest): Promise<ApiResponse> {
   const methods = Object.hasOwn(ROUTES, request.url.pathname) ? ROUTES[request.url.pathname] : undefined;
   if (methods === undefined) throw new HttpError('unknown_path', `unknown API path ${request.url.pathname}`);
   const handler = Object.hasOwn(methods, request.method) ? methods[request.method] : undefined;
@@ -93,7 +84,7 @@ export async function routeRequest(agent: ApiContext, request: ApiRequest): Prom
       `method ${request.method} is not allowed for ${request.url.pathname}; use ${Object.keys(methods).join(' or ')}`,
     );
   }
-  return handler(agent, request);
+  return handler({ ...supervisor.system, ...supervisor.components, supervisor }, request);
 }
 
 function getState({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse {
@@ -101,14 +92,15 @@ function getState({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse 
   return { json: url.searchParams.get('form') === 'compact' ? compactState(state) : state };
 }
 
-function getStateStream({ supervisor }: ApiContext, { url }: ApiRequest): ApiResponse {
+function getStateStream({ supervisor, clock }: ApiContext, { url }: ApiRequest): ApiResponse {
   const { min, max } = STREAM_INTERVAL_MS;
   const everyMs = validate(
     decimal(min, max),
     Number(url.searchParams.get('every') ?? STREAM_INTERVAL_MS.default),
     'every',
   );
-  return { stream: (write, _end, isBehind) => supervisor.watch({ everyMs, write, isBehind }) };
+  const read = () => supervisor.state();
+  return { stream: (write, _end, isBehind) => streamState({ clock, read, everyMs, write, isBehind }) };
 }
 
 function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
@@ -126,9 +118,9 @@ function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
 
 /** @param allowsOlder - accepts a generation below the active one */
 function putConfig(allowsOlder: boolean): Handler {
-  return async ({ supervisor }, { body }) => {
-    const stored = parseConfigRequest(body, supervisor.saved);
-    await supervisor.install(stored, { allowsOlder });
+  return async ({ activeConfig }, { body }) => {
+    const stored = parseConfigRequest(body, activeConfig.saved);
+    await activeConfig.install(stored, { allowsOlder });
     return { json: { generation: stored.generation, hash: stored.hash } };
   };
 }
@@ -164,7 +156,7 @@ const undrainSchema = z.object({
   services: z.optional(z.nullable(nonEmptyList(z.nullable(nameSchema)))),
 });
 
-async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function drain({ supervisor, overrides, clock }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const {
     realservers,
     services = null,
@@ -173,22 +165,22 @@ async function drain({ supervisor, wall }: ApiContext, { body }: ApiRequest): Pr
     until = null,
     guard,
   } = validate(drainSchema, body, 'drain');
-  const objections = guard ? supervisor.overrides.findDrainObjections(realservers, services, supervisor.state()) : [];
+  const objections = guard ? overrides.findDrainObjections(realservers, services, supervisor.state()) : [];
   if (objections.length > 0)
     throw new HttpError('unsafe_drain', `${objections.join('; ')} (use --force to drain anyway)`);
-  const since = wall();
-  const overrides = realservers.flatMap((realserver): Override[] =>
+  const since = clock.wall();
+  const added = realservers.flatMap((realserver): Override[] =>
     (services ?? [null]).map((service) => ({ realserver, service, weight: 0, owner, reason, since, until })),
   );
-  await supervisor.overrides.add(overrides);
-  return { json: { overrides: supervisor.overrides.all } };
+  await overrides.add(added);
+  return { json: { overrides: overrides.all } };
 }
 
 /**
  * Overrides the weight of realservers until `until`, or until /v1/undrain is called. This is a separate route and not a
  * `weight` field of /v1/drain, because an older agent would ignore that field and drain the realserver.
  */
-async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function setWeight({ overrides, clock }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const {
     realservers,
     services,
@@ -197,18 +189,18 @@ async function setWeight({ supervisor, wall }: ApiContext, { body }: ApiRequest)
     reason = null,
     until = null,
   } = validate(weightRequestSchema, body, 'weight');
-  const since = wall();
-  const overrides = realservers.flatMap((realserver): Override[] =>
+  const since = clock.wall();
+  const added = realservers.flatMap((realserver): Override[] =>
     services.map((service) => ({ realserver, service, weight, owner, reason, since, until })),
   );
-  await supervisor.overrides.add(overrides);
-  return { json: { overrides: supervisor.overrides.all } };
+  await overrides.add(added);
+  return { json: { overrides: overrides.all } };
 }
 
-async function undrain({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function undrain({ overrides }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { realservers, services = null } = validate(undrainSchema, body, 'undrain');
-  const removed = await supervisor.overrides.remove(realservers, services);
-  return { json: { removed, overrides: supervisor.overrides.all } };
+  const removed = await overrides.remove(realservers, services);
+  return { json: { removed, overrides: overrides.all } };
 }
 
 const probeSchema = z.object({
@@ -217,51 +209,53 @@ const probeSchema = z.object({
   paths: z.optional(z.array(z.tuple([nameSchema, z.array(nameSchema)]))),
 });
 
-async function probePaths({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function probePaths(
+  { activeConfig: { stored }, pathProber }: ApiContext,
+  { body }: ApiRequest,
+): Promise<ApiResponse> {
   const selection = validate(probeSchema, body ?? {}, 'probe');
-  const { stored, pathProber } = supervisor;
   return { json: { probes: stored === null ? [] : await pathProber.run(stored, selection) } };
 }
 
-async function record({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function record({ vrrp }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const { on } = validate(z.object({ on: z.boolean() }), body, 'record');
-  return { json: await supervisor.vrrp.record(on) };
+  return { json: await vrrp.record(on) };
 }
 
-function stepDown({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
+function stepDown({ vrrp }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance } = validate(z.object({ instance: z.string() }), body, 'yield');
-  supervisor.vrrp.stepDown(instance);
+  vrrp.stepDown(instance);
   return { json: { instance } };
 }
 
-function resync({ supervisor }: ApiContext): ApiResponse {
-  supervisor.resync.request();
-  return { json: { resync: supervisor.resync.states ?? [] } };
+function requestResync({ resync }: ApiContext): ApiResponse {
+  resync.request();
+  return { json: { resync: resync.states ?? [] } };
 }
 
-function endLameDuck({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
+function endLameDuck({ vrrp }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance } = validate(z.object({ instance: z.string() }), body, 'lame-duck');
-  supervisor.vrrp.endLameDuck(instance);
+  vrrp.endLameDuck(instance);
   return { json: { instance } };
 }
 
-async function endRelay({ supervisor }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+async function endRelay({ handOvers }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
   const schema = z.object({ instance: z.string(), others: z.optional(z.array(z.string())) });
   const { instance, others = [] } = validate(schema, body, 'relay');
-  const ended = await supervisor.handOvers.endRelays([instance, ...others], 'requested by an operator');
+  const ended = await handOvers.endRelays([instance, ...others], 'requested by an operator');
   return { json: { instance, ended } };
 }
 
-function hold({ supervisor, wall }: ApiContext, { body }: ApiRequest): ApiResponse {
+function hold({ holdManager, clock }: ApiContext, { body }: ApiRequest): ApiResponse {
   const request = validate(holdRequestSchema, body, 'hold');
   const { instance = null, owner, reason = null, forMs = DEFAULT_HOLD_MS, whileServed, comes } = request;
-  const since = wall();
-  supervisor.holdManager.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
-  return { json: { holds: supervisor.holdManager.holds } };
+  const since = clock.wall();
+  holdManager.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
+  return { json: { holds: holdManager.holds } };
 }
 
-function release({ supervisor }: ApiContext, { body }: ApiRequest): ApiResponse {
+function release({ holdManager }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance = null, owner = null } = validate(releaseRequestSchema, body ?? {}, 'release');
-  const released = supervisor.holdManager.release(instance, owner);
-  return { json: { released, holds: supervisor.holdManager.holds } };
+  const released = holdManager.release(instance, owner);
+  return { json: { released, holds: holdManager.holds } };
 }

@@ -2,11 +2,13 @@
  * The agent's API server: HTTP/1.1 and JSON over a Unix socket that only root can open. Every error has a JSON body,
  * even for malformed requests.
  */
+
 import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { HttpError } from '../runtime/http-error.ts';
 import { ValidationError } from '../runtime/json-validator.ts';
-import { type ApiContext, MAX_BODY_BYTES, routeRequest } from './routes.ts';
+import type { Supervisor } from '../supervisor.ts';
+import { MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
 /**
  * The maximum number of simultaneous API connections, which limits memory use. The value is small because operators and
@@ -24,7 +26,7 @@ export interface ControlSocket {
  * Starts the API server on the Unix socket at `path`.
  * @throws if the socket cannot be created
  */
-export async function startControlServer(path: string, agent: ApiContext): Promise<ControlSocket> {
+export async function startControlServer(path: string, agent: Supervisor): Promise<ControlSocket> {
   const server = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000, keepAlive: false },
     (request, response) => {
@@ -69,7 +71,7 @@ function listenPrivately(server: Server, path: string): Promise<void> {
   });
 }
 
-async function handleRequest(agent: ApiContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(agent: Supervisor, request: IncomingMessage, response: ServerResponse): Promise<void> {
   response.setHeader('Connection', 'close');
   const url = new URL(request.url ?? '/', 'http://agent');
   const body = await readBody(request);
@@ -120,10 +122,10 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   }
 }
 
-function sendError(agent: ApiContext, response: ServerResponse, error: unknown): void {
+function sendError(agent: Supervisor, response: ServerResponse, error: unknown): void {
   const { status, code, message, body } = toHttpError(error);
   if (code === 'internal_error')
-    agent.journal.log('error', 'agent.request_failed', `an API request failed: ${message}`);
+    agent.system.journal.log('error', 'agent.request_failed', `an API request failed: ${message}`);
   sendJson(response, status, body);
 }
 

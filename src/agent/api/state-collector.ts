@@ -4,29 +4,25 @@ import { getDrainSettings } from '../../model/config/drain-settings.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../model/status/capabilities.ts';
 import { countDeliveredConnections } from '../ipvs/table/local-delivery-plan.ts';
-import type { RunningRelease } from '../runtime/running-release.ts';
 import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
-import type { Components, ComponentsOptions } from '../supervisor-components.ts';
+import type { Components } from '../supervisor-components.ts';
+import type { SupervisorSystem } from '../supervisor-system.ts';
 import { CheckReport } from './check-report.ts';
 import { reportExternalVips } from './external-vip-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
 import { buildAgentState } from './state-report.ts';
 import { getVrrpAlarms } from './vrrp-requests.ts';
 
-interface StateCollectorOptions extends Pick<ComponentsOptions, 'clock' | 'journal' | 'stateFolder' | 'runtimeFolder'> {
-  readonly release: RunningRelease;
-}
-
 export class StateCollector {
   readonly #components: Components;
-  readonly #options: StateCollectorOptions;
+  readonly #options: SupervisorSystem;
   readonly #startedAt: number;
   readonly #wallOffset: WallClockOffset;
   readonly #table = new TableReport();
   readonly #checks = new CheckReport();
 
-  constructor(components: Components, options: StateCollectorOptions) {
+  constructor(components: Components, options: SupervisorSystem) {
     this.#components = components;
     this.#options = options;
     this.#startedAt = options.clock.wall();
@@ -75,7 +71,7 @@ export class StateCollector {
     return {
       ...state,
       ...(bgp && { bgp }),
-      ...reportExternalVips(config),
+      ...reportExternalVips(config, this.#options.findLocalInterfaces),
       ...(config && { drainSettings: getDrainSettings(config) }),
       ...(resync && { resync }),
       blocks: this.#components.blocks.state,
@@ -85,13 +81,13 @@ export class StateCollector {
 
   #collectAlarms(): string[] {
     const { activeConfig, holdManager, keyRotation, stepDown, vrrpClient } = this.#components;
-    const { journal, stateFolder, runtimeFolder } = this.#options;
+    const { fs, journal, stateFolder, runtimeFolder } = this.#options;
     return [
       ...this.#components.sysctlMonitor.alarms,
       ...this.#components.blocks.alarms,
       ...this.#components.ipvsController.alarms,
       ...journal.alarms,
-      ...getSetAsideAlarms([stateFolder, runtimeFolder]),
+      ...getSetAsideAlarms(fs, [stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...holdManager.peerSync.alarms(),
       ...this.#components.resync.alarms,

@@ -17,11 +17,11 @@ import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { TrackedFiles } from '../failover/tracked-files.ts';
 import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
-import type { Clock } from '../kernel/clock.ts';
-import type { Journal } from '../runtime/journal.ts';
-import { BIRD_SOCKET, BirdClient } from './bird-client.ts';
+import { pause } from '../runtime/pause.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { decideAnnouncement } from './decide-announcement.ts';
 import { LeaseTable } from './lease-table.ts';
+import type { Bird } from './session-monitor.ts';
 import { SessionMonitor } from './session-monitor.ts';
 import { type AgentObservation, countHealthyPeers, type Observation, SituationReader } from './situation-reader.ts';
 import { type Withdrawal, WithdrawalStore } from './withdrawal-store.ts';
@@ -34,11 +34,10 @@ const LEAVE_MS = SYNC_DELAY_MS;
 /** Added to the leases at a restart, because a busy director can need longer than a lease to load the agent. */
 const RESTART_GRACE_MS = 20_000;
 
-export interface AnnouncerOptions {
-  readonly clock: Clock;
-  readonly journal: Journal;
+export interface AnnouncerOptions extends Runtime {
   readonly stateFolder: string;
   readonly announcementNetwork: AnnouncementNetwork;
+  readonly bird: Bird;
   readonly observe: () => AgentObservation;
   /** Returns a function that gives a hash of the mh tables of the named services. */
   readonly createDigester: () => (services: readonly string[]) => string;
@@ -77,12 +76,11 @@ export class Announcer {
   #cancelTick = (): void => {};
 
   constructor(options: AnnouncerOptions) {
-    const { clock, journal } = options;
     this.#options = options;
     this.#table = new LeaseTable(options.announcementNetwork);
-    this.#files = new TrackedFiles({ clock, journal, onChange: () => this.#update() });
-    this.#monitor = new SessionMonitor(new BirdClient(BIRD_SOCKET), journal);
-    this.#withdrawal = new WithdrawalStore(options.stateFolder, journal, clock.wall());
+    this.#files = new TrackedFiles({ ...options, onChange: () => this.#update() });
+    this.#monitor = new SessionMonitor(options.bird, options.journal);
+    this.#withdrawal = new WithdrawalStore(options, options.stateFolder);
   }
 
   /** Adopts the leases that the kernel has. Call this after IPVS has the services of new VIPs, or at the start. */
@@ -113,7 +111,7 @@ export class Announcer {
       .map((own) => ({ ...own, config: { ...own.config, vips: own.config.vips.filter((vip) => kept.has(vip)) } }))
       .filter(({ config }) => config.vips.length > 0);
     this.#update();
-    await this.#waitForRouters();
+    await pause(this.#options.clock, LEAVE_MS);
   }
 
   /** @param isPermanent - false for a restart. The last-resort routes stay as long as the IPVS table does. */
@@ -131,7 +129,7 @@ export class Announcer {
       this.#table.write(kernel, { leases, lastResorts: isFlushed ? new Set() : kernel.lastResorts });
     });
     if (!isFlushed) return;
-    await this.#waitForRouters();
+    await pause(this.#options.clock, LEAVE_MS);
     this.#tryChange(() => this.#table.removeAll());
   }
 
@@ -179,11 +177,6 @@ export class Announcer {
 
   #listFirstVips(isSelected: (announcement: Announcement) => boolean): string[] {
     return this.#announcements.filter(isSelected).flatMap(({ config }) => config.vips.slice(0, 1));
-  }
-
-  #waitForRouters(): Promise<void> {
-    const { clock } = this.#options;
-    return new Promise((resolve) => clock.setTimer(clock.now() + LEAVE_MS, resolve));
   }
 
   #tick(): void {

@@ -7,7 +7,7 @@ import type { Journal } from '../runtime/journal.ts';
 import { parseBfdNeighbours, parseBgpProtocols, parseHostRoutes } from '../wire/bird-replies.ts';
 import type { BirdClient } from './bird-client.ts';
 
-type Bird = Pick<BirdClient, 'ask' | 'close'>;
+export type Bird = Pick<BirdClient, 'ask' | 'close'>;
 type View = Pick<BgpState, 'sessions' | 'problem'>;
 
 const UNKNOWN: View = { sessions: null, problem: null };

@@ -1,8 +1,10 @@
 /** Keeps an operator's withdrawal of this director on disk, so that it survives a reboot. */
+
 import * as z from 'zod/mini';
 import { type Infer, timeSchema } from '../../model/config/field-schemas.ts';
 import type { WithdrawalState } from '../../model/status/bgp-state.ts';
 import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 
 const withdrawalSchema = z.object({ owner: z.string(), reason: z.nullable(z.string()), since: timeSchema });
@@ -17,17 +19,17 @@ export class WithdrawalStore {
   readonly #journal: Journal;
   #current: Withdrawal | undefined;
 
-  constructor(stateFolder: string, journal: Journal, nowMs: number) {
-    this.#journal = journal;
-    this.#file = new StateFile({
+  constructor(runtime: Runtime, stateFolder: string) {
+    this.#journal = runtime.journal;
+    this.#file = new StateFile(runtime, {
       path: `${stateFolder}/withdrawal.json`,
       name: 'withdrawal',
       schema: z.optional(withdrawalSchema),
-      journal,
       consequence: 'this director stays withdrawn until lvsctl announce',
     });
     // The file exists only during a withdrawal, so a damaged one stands for a withdrawal too.
-    const unreadable = { owner: 'an unknown user', reason: 'withdrawal.json is unreadable', since: nowMs };
+    const since = runtime.clock.wall();
+    const unreadable = { owner: 'an unknown user', reason: 'withdrawal.json is unreadable', since };
     this.#current = this.#file.read() ?? (this.#file.readProblem === null ? undefined : unreadable);
   }
 

@@ -1,4 +1,5 @@
 /** Manages the blocked clients: validates, stores, logs and enforces blocks, and ends them when their time is up. */
+
 import { findBlockLimitProblem, findBlockObjections } from '../../model/config/block-policy.ts';
 import { type ClientNetwork, formatClientNetwork } from '../../model/config/client-network.ts';
 import type { Config } from '../../model/config/config.ts';
@@ -8,6 +9,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import { HttpError } from '../runtime/http-error.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { BlockEnforcer, type BlockEnforcerOptions } from './block-enforcer.ts';
 import { buildBlockRules } from './block-rules.ts';
@@ -20,7 +22,7 @@ const PRUNE_INTERVAL_MS = 60_000;
 /** A change of more blocks than this is logged as one event, so that it does not displace all other events. */
 const MAX_EVENTS_PER_CHANGE = 10;
 
-export interface BlockManagerOptions extends BlockEnforcerOptions, ConnectionSweeperOptions {
+export interface BlockManagerOptions extends Runtime, BlockEnforcerOptions, ConnectionSweeperOptions {
   readonly stateFolder: string;
   /** Called when the blocks change, so that they can be sent to the peers. */
   readonly onChange: () => void;
@@ -44,7 +46,7 @@ export class BlockManager {
 
   constructor(options: BlockManagerOptions) {
     this.#options = options;
-    this.#store = new BlockStore(options.stateFolder, options.journal, () => options.clock.wall());
+    this.#store = new BlockStore(options, options.stateFolder);
     this.#enforcer = new BlockEnforcer(options);
     this.#sweeper = new ConnectionSweeper(options);
     this.#active = this.#findActive();

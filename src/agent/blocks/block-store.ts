@@ -1,7 +1,9 @@
 /** Stores the blocks in blocks.json, so that they survive a restart of the agent or the machine. */
+
+import type { Clock } from '../kernel/clock.ts';
 import { sha256 } from '../peer-sync/datagram-signature.ts';
 import { DIGEST_LENGTH } from '../peer-sync/override-digests.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { blockRecordsSchema } from './block-schema.ts';
@@ -9,21 +11,20 @@ import { mergeBlocks, serializeBlock } from './block-set.ts';
 
 export class BlockStore {
   readonly #file: StateFile<readonly BlockRecord[]>;
-  readonly #wall: () => number;
+  readonly #clock: Clock;
   #records: readonly BlockRecord[];
   #digest: string;
 
-  constructor(folder: string, journal: Journal, wall: () => number) {
-    this.#wall = wall;
-    this.#file = new StateFile({
-      journal,
+  constructor(runtime: Runtime, folder: string) {
+    this.#clock = runtime.clock;
+    this.#file = new StateFile(runtime, {
       path: `${folder}/blocks.json`,
       name: 'blocks',
       schema: blockRecordsSchema,
       entryDepth: 1,
       consequence: 'saved blocks are missing unless another director has them',
     });
-    this.#records = mergeBlocks(this.#file.read() ?? [], wall());
+    this.#records = mergeBlocks(this.#file.read() ?? [], this.#clock.wall());
     this.#digest = computeDigest(this.#records);
   }
 
@@ -45,7 +46,7 @@ export class BlockStore {
   /** Adds records that replace the known ones, even if those come from a director whose clock is ahead. */
   replace(changes: readonly Omit<BlockRecord, 'since'>[]): void {
     const known = new Map(this.#records.map(({ network, since }) => [network, since]));
-    const wallMs = this.#wall();
+    const wallMs = this.#clock.wall();
     this.merge(changes.map((change) => ({ ...change, since: Math.max(wallMs, (known.get(change.network) ?? 0) + 1) })));
   }
 
@@ -54,7 +55,7 @@ export class BlockStore {
    * @returns whether anything changed
    */
   merge(records: readonly BlockRecord[]): boolean {
-    const merged = mergeBlocks([...this.#records, ...records], this.#wall());
+    const merged = mergeBlocks([...this.#records, ...records], this.#clock.wall());
     const digest = computeDigest(merged);
     if (digest === this.#digest) return false;
     this.#file.write(merged);

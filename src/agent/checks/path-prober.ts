@@ -12,6 +12,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
+import { pause } from '../runtime/pause.ts';
 import {
   listDirectProbes,
   type PathSelection,
@@ -126,7 +127,7 @@ export class PathProber {
     const countAttempts = (): number => (verdict.outcome === 'timeout' ? ATTEMPTS - 1 : ATTEMPTS);
     for (let attempt = 2; attempt <= countAttempts() && verdict.outcome !== 'passed' && !isSilent(); attempt++) {
       if (run.signal.aborted) return skip(TOO_LATE);
-      await this.#sleep(RETRY_DELAY_MS);
+      await pause(this.#options.clock, RETRY_DELAY_MS);
       if (attempt === ATTEMPTS && verdict.outcome !== 'skipped') directError = this.#findDirectError(probe, run);
       verdict = await this.#attempt(spec, run);
     }
@@ -184,11 +185,6 @@ export class PathProber {
     const specs = listDirectProbes(stored.config, stored.self, probe);
     const results = await Promise.all(specs.map((spec) => this.#options.createProbe(spec)(signal)));
     return signal.aborted ? undefined : results.flatMap((result) => (result.ok ? [] : [result.error]))[0];
-  }
-
-  #sleep(delayMs: number): Promise<void> {
-    const { clock } = this.#options;
-    return new Promise((resolve) => clock.setTimer(clock.now() + delayMs, resolve));
   }
 }
 

@@ -2,12 +2,13 @@
  * Remembers the addresses and ports on which a realserver has ever been healthy. lvsctl needs this after a reboot, to
  * tell a service that is down from one whose application has not been started yet.
  */
+
 import * as z from 'zod/mini';
 import { formatEndpoint } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 import type { Listener } from '../../model/config/listen-address-schema.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { ServiceMember } from './health/service-health.ts';
 
@@ -19,13 +20,12 @@ export class ServedListeners {
   #isUnsaved = false;
   #neverServed: string[] | null = null;
 
-  constructor(stateFolder: string, journal: Journal) {
-    this.#file = new StateFile({
+  constructor(runtime: Runtime, stateFolder: string) {
+    this.#file = new StateFile(runtime, {
       path: `${stateFolder}/served.json`,
       name: 'served',
       schema: z.array(z.string()),
       entryDepth: 1,
-      journal,
       consequence: 'a service that is down can be taken for a new one',
     });
     this.#listeners = new Set(this.#file.read());

@@ -30,17 +30,15 @@ import {
   isPathIntact,
 } from '../ipvs/table/via-vip-probe-services.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { SkippedProbe } from './health/check-state.ts';
 import { NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 import { leasesSchema, type StoredLeases } from './probe-fwmark-allocation-schema.ts';
 import type { PathReservation, PathReservations } from './probes/via-vip-probe.ts';
 
-export interface ProbePathsOptions {
+export interface ProbePathsOptions extends Runtime {
   readonly ipvs: Pick<Ipvs, 'destinations'>;
-  readonly journal: Journal;
-  readonly wall: () => number;
   /** The file that stores the assigned marks and source ports. It is valid until reboot. */
   readonly leasesPath: string;
   /**
@@ -85,9 +83,8 @@ export class ProbePaths implements PathReservations {
 
   constructor(options: ProbePathsOptions) {
     this.#options = options;
-    this.#leasesFile = new StateFile({
+    this.#leasesFile = new StateFile(options, {
       path: options.leasesPath,
-      journal: options.journal,
       name: 'leases',
       schema: leasesSchema,
       entryDepth: 2,
@@ -231,7 +228,9 @@ export class ProbePaths implements PathReservations {
 
   #leaseMarks(paths: readonly string[]): Leases {
     const count = this.#stored === null ? 0 : countProbeMarks(this.#stored.config);
-    return count === 0 ? this.#leases.marks : assignLeases(this.#leases.marks, paths, count, this.#options.wall());
+    return count === 0
+      ? this.#leases.marks
+      : assignLeases(this.#leases.marks, paths, count, this.#options.clock.wall());
   }
 
   #leasePorts(specs: readonly ProbeSpec[]): StoredLeases['ports'] {
@@ -247,7 +246,7 @@ export class ProbePaths implements PathReservations {
         const names = (wanted.get(listener) ?? []).map((spec) => this.#getPortLeaseKey(spec));
         return [
           listener,
-          assignLeases(this.#leases.ports[listener] ?? {}, names, MAX_PATHS_PER_LISTENER, this.#options.wall()),
+          assignLeases(this.#leases.ports[listener] ?? {}, names, MAX_PATHS_PER_LISTENER, this.#options.clock.wall()),
         ];
       }),
     );

@@ -5,15 +5,14 @@
 
 import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { HttpError } from '../runtime/http-error.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { ConfigStore } from './config-store.ts';
 import { upgradeConfig } from './upgrade-config.ts';
 
-export interface ActiveConfigOptions {
+export interface ActiveConfigOptions extends Runtime {
   /** Path of config.json; last-good.json is in the same folder. */
   readonly configPath: string;
-  readonly journal: Journal;
   /**
    * Applies a configuration, or no configuration if null.
    * @returns the errors; empty on success
@@ -33,7 +32,7 @@ export class ActiveConfig {
 
   constructor(options: ActiveConfigOptions) {
     this.#options = options;
-    this.#store = new ConfigStore(options.configPath, options.journal);
+    this.#store = new ConfigStore(options, options.configPath);
   }
 
   /** The active configuration, with this director's own values. */

@@ -2,11 +2,11 @@
  * Stores the active configuration (config.json), the VRRP process's part of it, and the last one known to work
  * (last-good.json).
  */
-import { randomUUID } from 'node:crypto';
+
 import { join } from 'node:path';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { memoize } from '../../model/memoize.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { StoredConfig } from './config-schema.ts';
 import { storedConfigSchema } from './config-schema.ts';
@@ -14,28 +14,27 @@ import { writeVrrpConfig } from './vrrp-config-file.ts';
 
 export class ConfigStore {
   readonly #path: string;
-  readonly #journal: Journal;
+  readonly #runtime: Runtime;
   readonly #current: StateFile<StoredConfig>;
   readonly #lastGood: StateFile<StoredConfig>;
 
   /** @param path - path of config.json; last-good.json is in the same folder */
-  constructor(path: string, journal: Journal) {
+  constructor(runtime: Runtime, path: string) {
     const shared = {
-      journal,
       name: 'config',
       schema: storedConfigSchema,
-      serialize: serializeInParts,
+      serialize: (stored: StoredConfig) => serializeInParts(stored, runtime.createUuid()),
       readFailedCode: 'config.load_failed',
       writeFailedCode: 'config.write_failed',
     } as const;
     this.#path = path;
-    this.#journal = journal;
-    this.#current = new StateFile<StoredConfig>({
+    this.#runtime = runtime;
+    this.#current = new StateFile<StoredConfig>(runtime, {
       ...shared,
       path,
       consequence: 'the agent uses the last configuration that worked, if there is one',
     });
-    this.#lastGood = new StateFile<StoredConfig>({
+    this.#lastGood = new StateFile<StoredConfig>(runtime, {
       ...shared,
       path: join(path, '..', 'last-good.json'),
       consequence: 'the agent has no configuration to fall back to until the next `lvsctl apply`',
@@ -76,10 +75,10 @@ export class ConfigStore {
 
   #saveVrrpPart(stored: StoredConfig | null): void {
     try {
-      writeVrrpConfig(this.#path, stored);
+      writeVrrpConfig(this.#runtime.fs, this.#path, stored);
     } catch (error) {
       const message = `cannot save the VRRP part of ${this.#path}, so the VRRP process reads the whole file`;
-      this.#journal.log('warning', 'config.write_failed', `${message}: ${(error as Error).message}`);
+      this.#runtime.journal.log('warning', 'config.write_failed', `${message}: ${(error as Error).message}`);
     }
   }
 }
@@ -90,9 +89,8 @@ export class ConfigStore {
  */
 const serializeService = memoize((service: ServiceConfig): Buffer => Buffer.from(`,${JSON.stringify(service)}`));
 
-/** Returns the same text as JSON.stringify, and a newline. */
-function serializeInParts(stored: StoredConfig): Buffer[] {
-  const placeholder = randomUUID();
+/** Returns the same text as JSON.stringify, and a newline. `placeholder` must not occur in that text. */
+function serializeInParts(stored: StoredConfig, placeholder: string): Buffer[] {
   const outline = JSON.stringify({ ...stored, config: { ...stored.config, services: placeholder } });
   const [head, tail] = outline.split(`"${placeholder}"`);
   const services = stored.config.services.map((service, index) =>

@@ -3,6 +3,7 @@
  * VRRP process reads it.
  */
 
+import type { FileSystem } from '../runtime/json-file.ts';
 import { validate } from '../runtime/json-validator.ts';
 import { readStateFile } from '../runtime/state-file.ts';
 import { type KeyRotations, startRotation } from '../vrrp/protocol/key-rotation.ts';
@@ -21,11 +22,11 @@ export interface HmacStatePaths {
  * supervisor may rename a damaged file (see runtime/set-aside-files.ts).
  * @throws if nothing in a file is valid
  */
-export function readHmacState({ hmacState, lastGood }: HmacStatePaths): KeyRotations | undefined {
-  const { value, problem } = readStateFile(hmacState, ROTATIONS_FORMAT);
+export function readHmacState(fs: FileSystem, { hmacState, lastGood }: HmacStatePaths): KeyRotations | undefined {
+  const { value, problem } = readStateFile(fs, hmacState, ROTATIONS_FORMAT);
   if (value !== undefined) return value;
   if (problem !== null) throw new Error(`cannot read ${hmacState}: ${problem}`);
-  const lastGoodConfig = readWithoutServices(lastGood);
+  const lastGoodConfig = readWithoutServices(fs, lastGood);
   if (lastGoodConfig === undefined) return undefined;
   const { instances } = validate(hmacConfigSchema, lastGoodConfig, lastGood).config;
   return Object.fromEntries(

@@ -3,8 +3,9 @@
  * that part to a second file. The second file is only a cache: it names the config.json that it was made from, and is
  * ignored after another release or an operator has replaced that file.
  */
-import { readFileSync, rmSync, statSync } from 'node:fs';
+
 import type { Config } from '../../model/config/config.ts';
+import type { FileSystem } from '../runtime/json-file.ts';
 import { parseJson, readJson, writeJson } from '../runtime/json-file.ts';
 import { toVrrpConfig, type VrrpConfig } from '../vrrp/protocol/vrrp-config.ts';
 import { removeServices } from './remove-services.ts';
@@ -27,8 +28,8 @@ function getCachePath(configPath: string): string {
 }
 
 /** Returns undefined if the file does not exist. */
-function identify(path: string): string | undefined {
-  const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
+function identify(fs: FileSystem, path: string): string | undefined {
+  const stats = fs.statSync(path, { throwIfNoEntry: false, bigint: true });
   return stats && `${stats.ino} ${stats.size} ${stats.mtimeNs}`;
 }
 
@@ -37,26 +38,26 @@ function identify(path: string): string | undefined {
  * @param stored - the content of config.json, or null if there is no such file
  * @throws the I/O error
  */
-export function writeVrrpConfig(configPath: string, stored: OwnConfig<Config> | null): void {
+export function writeVrrpConfig(fs: FileSystem, configPath: string, stored: OwnConfig<Config> | null): void {
   if (stored === null) {
-    rmSync(getCachePath(configPath), { force: true });
+    fs.rmSync(getCachePath(configPath), { force: true });
     return;
   }
   const { self, config } = stored;
-  const cache: Cache = { format: FORMAT, source: identify(configPath), self, config: toVrrpConfig(config, self) };
-  writeJson(getCachePath(configPath), cache);
+  const cache: Cache = { format: FORMAT, source: identify(fs, configPath), self, config: toVrrpConfig(config, self) };
+  writeJson(fs, getCachePath(configPath), cache);
 }
 
 /**
  * Returns undefined if config.json does not exist.
  * @throws SyntaxError, or the I/O error
  */
-export function readVrrpConfig(configPath: string): OwnConfig<VrrpConfig> | undefined {
-  const source = identify(configPath);
+export function readVrrpConfig(fs: FileSystem, configPath: string): OwnConfig<VrrpConfig> | undefined {
+  const source = identify(fs, configPath);
   if (source === undefined) return undefined;
-  const cache = readCache(configPath);
+  const cache = readCache(fs, configPath);
   if (cache?.format === FORMAT && cache.source === source) return cache;
-  const { self, config } = readWithoutServices(configPath) as OwnConfig<Config>;
+  const { self, config } = readWithoutServices(fs, configPath) as OwnConfig<Config>;
   return { self, config: toVrrpConfig(config, self) };
 }
 
@@ -65,13 +66,13 @@ export function readVrrpConfig(configPath: string): OwnConfig<VrrpConfig> | unde
  * does not exist.
  * @throws SyntaxError, or the I/O error
  */
-export function readWithoutServices(path: string): unknown {
-  return identify(path) === undefined ? undefined : parseJson(removeServices(readFileSync(path)));
+export function readWithoutServices(fs: FileSystem, path: string): unknown {
+  return identify(fs, path) === undefined ? undefined : parseJson(removeServices(fs.readFileSync(path)));
 }
 
-function readCache(configPath: string): Cache | undefined {
+function readCache(fs: FileSystem, configPath: string): Cache | undefined {
   try {
-    return readJson(getCachePath(configPath)) as Cache | undefined;
+    return readJson(fs, getCachePath(configPath)) as Cache | undefined;
   } catch {
     return undefined; // config.json has the same data.
   }

@@ -34,16 +34,14 @@ import {
 import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
 import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
 import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { relaysSchema } from './connection-relay-schema.ts';
 import { LameDuck, type LameDuckOptions } from './lame-duck.ts';
 
-export interface HandOverManagerOptions extends LameDuckOptions {
-  readonly journal: Journal;
-  readonly wall: () => number;
+export interface HandOverManagerOptions extends Runtime, LameDuckOptions {
   readonly temporarySysctls: TemporarySysctls;
   readonly closed: ClosedConnections;
   /** Folder of relays.json. The folder is cleared at reboot, like the kernel state that the file describes. */
@@ -103,9 +101,8 @@ export class HandOverManager {
 
   constructor(options: HandOverManagerOptions) {
     this.#options = options;
-    this.#file = new StateFile({
+    this.#file = new StateFile(options, {
       path: `${options.folder}/relays.json`,
-      journal: options.journal,
       name: 'relays',
       schema: relaysSchema,
       entryDepth: 1,
@@ -238,11 +235,11 @@ export class HandOverManager {
   }
 
   #buildRelayOrder(instance: string, to: string): RelayRequest | undefined {
-    const { wall, config: getConfig, self } = this.#options;
+    const { clock, config: getConfig, self } = this.#options;
     const [config, address] = [getConfig(), parseAddress(to)];
     if (config === null || address === undefined) return undefined;
     const director = findDirectorBySource(config, self(), instance, address);
-    return director === undefined ? undefined : { instance, director, to: address, since: wall() };
+    return director === undefined ? undefined : { instance, director, to: address, since: clock.wall() };
   }
 
   /**
@@ -280,7 +277,7 @@ export class HandOverManager {
   onTransition({ instance, from, to }: Extract<FromVrrp, { type: 'transition' }>): void {
     const isForInstance = ({ order }: RelayProgress): boolean => order.instance === instance;
     this.#lameDucks.delete(instance);
-    if (from === 'MASTER') this.#leftMasterAtMs = this.#options.now();
+    if (from === 'MASTER') this.#leftMasterAtMs = this.#options.clock.now();
     if (to === 'MASTER')
       this.#relays = this.#relays.map((relay) => (isForInstance(relay) ? { ...relay, wasMaster: true } : relay));
     else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster)) {
@@ -324,7 +321,7 @@ export class HandOverManager {
     const report = instances?.find(({ name }) => name === order.instance);
     const isConfigured = config.instances.some(({ name }) => name === order.instance);
     return {
-      wall: this.#options.wall(),
+      wall: this.#options.clock.wall(),
       // Just after a rename, the VRRP process still reports the instance under its old name, so its role is unknown.
       isMaster: instances === null || (isConfigured && report === undefined) ? undefined : report?.state === 'MASTER',
       connections: countRelayedConnections(config, order, this.#options.entries()),

@@ -10,8 +10,7 @@ import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { ROTATIONS_FORMAT } from '../config/hmac-schema.ts';
 import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
-import type { Clock } from '../kernel/clock.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import {
   finishRotation,
@@ -42,10 +41,8 @@ const RETIRE_DELAY_FOREIGN_MS = 600_000;
  */
 const SYNC_TIMEOUT_MS = 60_000;
 
-export interface KeyRotatorOptions {
+export interface KeyRotatorOptions extends Runtime {
   readonly paths: HmacStatePaths;
-  readonly clock: Clock;
-  readonly journal: Journal;
   /** Returns true if `director` has reported that it has the configuration `stored`. */
   readonly peerHasConfig: (director: string, stored: StoredConfig) => boolean;
   readonly reports: () => readonly InstanceReport[];
@@ -62,10 +59,9 @@ export class KeyRotator {
 
   constructor(options: KeyRotatorOptions) {
     this.#options = options;
-    this.#file = new StateFile({
+    this.#file = new StateFile(options, {
       ...ROTATIONS_FORMAT,
       path: options.paths.hmacState,
-      journal: options.journal,
       consequence: 'previous HMAC settings may no longer be accepted',
       readFailedCode: 'vrrp.hmac_read_failed',
       writeFailedCode: 'vrrp.hmac_write_failed',
@@ -172,9 +168,9 @@ export class KeyRotator {
   }
 
   #readFromLastGood(): KeyRotations {
-    const { paths, journal } = this.#options;
+    const { fs, paths, journal } = this.#options;
     try {
-      return readHmacState(paths) ?? {};
+      return readHmacState(fs, paths) ?? {};
     } catch (error) {
       journal.log(
         'error',

@@ -3,11 +3,13 @@
  * that instance's MASTER. If VRRP is blocked between the directors, the new director would otherwise become a second
  * MASTER. This restriction is called a join hold. Join holds do not expire, and they survive a reboot.
  */
+
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import { JOINING_FILE, JOINING_FORMAT, type JoiningInstance, toJoinHold } from '../config/joining-file.ts';
 import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
@@ -17,12 +19,11 @@ export class JoinHolds {
   readonly #journal: Journal;
   #joining: readonly JoiningInstance[] = [];
 
-  constructor(stateFolder: string, journal: Journal) {
-    this.#journal = journal;
-    this.#file = new StateFile({
+  constructor(runtime: Runtime, stateFolder: string) {
+    this.#journal = runtime.journal;
+    this.#file = new StateFile(runtime, {
       ...JOINING_FORMAT,
       path: `${stateFolder}/${JOINING_FILE}`,
-      journal,
       consequence: 'this director may become MASTER before it has heard the other directors',
     });
     this.reload();

@@ -2,6 +2,7 @@
  * Decides when an old MASTER (the lame duck) has no connection left to serve. Its connection counters do not show that,
  * because they include the entries that the new MASTER syncs to it.
  */
+
 import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { isProbeSource } from '../../model/config/via-vip-probes.ts';
@@ -12,12 +13,12 @@ import {
   listInstanceVips,
 } from '../ipvs/table/count-vip-connections.ts';
 import { IDLE_TIMEOUT_MS } from '../ipvs/table/failover-connection-relay-expiry.ts';
+import type { Clock } from '../kernel/clock.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LameDuckOptions {
-  /** Monotonic time in ms. */
-  readonly now: () => number;
+  readonly clock: Clock;
   readonly listConnections: ListConnections;
   /** Whether the new MASTER of these VIPs reports that it no longer relays connections. */
   readonly hasRelayEnded: (vips: readonly string[]) => boolean;
@@ -47,7 +48,7 @@ export class LameDuck {
 
   /** Call this after each reading of the IPVS table. The first call returns false, because its table may be too old. */
   isFinished(config: Config, table: readonly ServiceEntry[]): boolean {
-    const nowMs = this.#options.now();
+    const nowMs = this.#options.clock.now();
     const isFirst = this.#packets === null;
     const count = countInstancePackets(config, this.#instance, table);
     if (this.#packets?.count !== count) this.#packets = { count, sinceMs: nowMs };
@@ -62,14 +63,15 @@ export class LameDuck {
   }
 
   async #readEntries(config: Config): Promise<void> {
-    const { now, listConnections } = this.#options;
-    const startMs = now();
+    const { clock, listConnections } = this.#options;
+    const startMs = clock.now();
     this.#nextReadMs = Number.POSITIVE_INFINITY;
     const entries = await listConnections(listInstanceVips(config, this.#instance)).catch(() => null);
     const hasOwn = entries === null || this.#hasOwnConnections(config, entries);
     this.#emptyReadings = hasOwn ? 0 : this.#emptyReadings + 1;
     const isUrgent = entries !== null && (!hasOwn || this.#readings < READINGS);
-    this.#nextReadMs = startMs + Math.max(isUrgent ? 0 : READ_INTERVAL_MS, (now() - startMs) * READ_INTERVAL_FACTOR);
+    this.#nextReadMs =
+      startMs + Math.max(isUrgent ? 0 : READ_INTERVAL_MS, (clock.now() - startMs) * READ_INTERVAL_FACTOR);
   }
 
   /** A closing entry counts too, because its client may still wait for an answer. Persistence templates do not count. */

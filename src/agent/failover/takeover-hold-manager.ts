@@ -41,16 +41,15 @@ export class HoldManager {
   #lastSent = '';
 
   constructor(options: HoldManagerOptions) {
-    const { clock, journal, stateFolder } = options;
+    const { clock, stateFolder } = options;
     this.#options = options;
     this.#startedMs = clock.now();
     this.#store = new HoldStore({
+      ...options,
       path: `${stateFolder}/holds.json`,
-      journal,
-      wall: () => clock.wall(),
       isExtended: (hold) => this.#isExtended(hold),
     });
-    this.#joinHolds = new JoinHolds(stateFolder, journal);
+    this.#joinHolds = new JoinHolds(options, stateFolder);
     this.peerSync = new PeerSync({
       ...options,
       keyPath: `${stateFolder}/exchange.key`,

@@ -2,16 +2,13 @@
 
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 
-export interface HoldStoreOptions {
+export interface HoldStoreOptions extends Runtime {
   readonly path: string;
-  readonly journal: Journal;
-  /** Returns the current time in epoch ms. */
-  readonly wall: () => number;
   /**
    * Returns true if an expired hold must still keep this director from becoming MASTER, because another director is
    * serving the VIPs listed in the hold's `whileServed`.
@@ -26,9 +23,8 @@ export class HoldStore {
 
   constructor(options: HoldStoreOptions) {
     this.#options = options;
-    this.#file = new StateFile({
+    this.#file = new StateFile(options, {
       path: options.path,
-      journal: options.journal,
       name: 'holds',
       schema: holdsSchema,
       entryDepth: 1,
@@ -88,7 +84,7 @@ export class HoldStore {
   }
 
   #isExpired(hold: HoldRecord): boolean {
-    return hold.until <= this.#options.wall() && !this.#options.isExtended(hold);
+    return hold.until <= this.#options.clock.wall() && !this.#options.isExtended(hold);
   }
 
   #remove(

@@ -3,20 +3,17 @@
  * in the parent folder. Polling covers what inotify misses: a folder that is created later or replaced, and a symlink
  * whose target appears or disappears.
  */
-import { type FSWatcher, watch } from 'node:fs';
-import { stat } from 'node:fs/promises';
+
+import type { FSWatcher } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { Clock } from '../kernel/clock.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
 const POLL_INTERVAL_MS = 5_000;
 /** Errors of stat(2) that mean that the file does not exist. */
 const NOT_FOUND_CODES: readonly string[] = ['ENOENT', 'ENOTDIR'];
 
-export interface TrackedFilesOptions {
-  readonly clock: Clock;
-  readonly journal: Journal;
+export interface TrackedFilesOptions extends Runtime {
   readonly onChange: () => void;
 }
 
@@ -103,7 +100,7 @@ export class TrackedFiles {
       watched.isStale = false;
       // Start watching the folder before calling stat, so that a change between these two steps is not missed.
       await this.#watchFolder(watched);
-      const found = await statFile(watched.path);
+      const found = await statFile(this.#options, watched.path);
       if (this.#watched.get(watched.path) !== watched) break;
       this.#updateState(watched, found);
     }
@@ -116,7 +113,7 @@ export class TrackedFiles {
    */
   async #watchFolder(watched: WatchedFile): Promise<void> {
     const path = dirname(watched.path);
-    const found = await stat(path).catch(() => undefined);
+    const found = await this.#options.fs.promises.stat(path).catch(() => undefined);
     const folder = found === undefined ? undefined : `${found.dev}:${found.ino}:${found.birthtimeMs}`;
     if (folder === watched.folder || this.#watched.get(watched.path) !== watched) return;
     watched.watcher?.close();
@@ -125,7 +122,7 @@ export class TrackedFiles {
     if (folder === undefined) return;
     try {
       const name = basename(watched.path);
-      watched.watcher = watch(path, { persistent: false }, (_event, changed) => {
+      watched.watcher = this.#options.fs.watch(path, { persistent: false }, (_event, changed) => {
         // Stop watching if the folder itself was removed. A new folder may reuse the inode number, so the replacement
         // might otherwise go unnoticed.
         if (changed === basename(path)) this.#unwatchFolder(watched);
@@ -174,9 +171,9 @@ interface FileStatus {
   readonly problem: string | null;
 }
 
-async function statFile(path: string): Promise<FileStatus> {
+async function statFile({ fs }: Runtime, path: string): Promise<FileStatus> {
   try {
-    await stat(path);
+    await fs.promises.stat(path);
     return { state: 'down', problem: null };
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;

@@ -5,7 +5,7 @@
 import type { TrackedProcessConfig } from '../../model/config/vrrp-instance.ts';
 import { formatProcessTracker, hasProcessQuorum, matchesProcess } from '../../model/config/vrrp-tracked-process.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { listProcessIds, readProcessWords } from '../kernel/process-table.ts';
+import type * as ProcessTable from '../kernel/process-table.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 
@@ -15,6 +15,7 @@ const SCAN_INTERVAL_MS = 1_000;
 export interface TrackedProcessesOptions {
   readonly clock: Clock;
   readonly journal: Pick<Journal, 'log'>;
+  readonly processTable: typeof ProcessTable;
   readonly onChange: () => void;
 }
 
@@ -71,7 +72,7 @@ export class TrackedProcesses {
     this.#cancelTimer();
     if (this.#isPolling) return;
     this.#isPolling = true;
-    const read = cacheReads();
+    const read = cacheReads(this.#options.processTable.readProcessWords);
     for (const [name, watched] of this.#watched) await this.#update(name, watched, read);
     this.#isPolling = false;
     const { clock } = this.#options;
@@ -105,7 +106,7 @@ export class TrackedProcesses {
     const nowMs = this.#options.clock.now();
     const isScanDue = nowMs >= Math.min(watched.scannedAtMs + SCAN_INTERVAL_MS, changeAtMs ?? Number.POSITIVE_INFINITY);
     if (remaining.length === pids.length && !isScanDue) return remaining;
-    const found = await filterProcesses(config, await listProcessIds(), read);
+    const found = await filterProcesses(config, await this.#options.processTable.listProcessIds(), read);
     watched.scannedAtMs = nowMs;
     return found;
   }
@@ -123,7 +124,7 @@ export class TrackedProcesses {
 }
 
 /** Lets all trackers of one poll share the files that were read. */
-function cacheReads(): ReadWords {
+function cacheReads(readProcessWords: ReadWords): ReadWords {
   const cache = new Map<string, Promise<string[]>>();
   return (pid, isCommandLine) => {
     const key = `${pid} ${isCommandLine}`;

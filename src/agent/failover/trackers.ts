@@ -10,16 +10,14 @@ import type { HealthStatus } from '../checks/health/check-state.ts';
 import { evaluateTrackedService } from '../checks/health/service-tracker.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Clock } from '../kernel/clock.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { ToVrrp, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
+import type { TrackedProcessesOptions } from './tracked-processes.ts';
 import { TrackedProcesses } from './tracked-processes.ts';
 import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
 
-export interface TrackersOptions {
-  readonly clock: Clock;
-  readonly journal: Journal;
+export interface TrackersOptions extends Runtime, Pick<TrackedProcessesOptions, 'processTable'> {
   readonly runScript: RunScript;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
   /**
@@ -42,12 +40,11 @@ export class Trackers {
   #lastSent = '';
 
   constructor(options: TrackersOptions) {
-    const { clock, journal, runScript } = options;
     const onChange = (): void => this.scheduleUpdate();
     this.#options = options;
-    this.#scripts = new TrackedScripts({ clock, journal, run: runScript, onChange });
-    this.#files = new TrackedFiles({ clock, journal, onChange });
-    this.#processes = new TrackedProcesses({ clock, journal, onChange });
+    this.#scripts = new TrackedScripts({ ...options, run: options.runScript, onChange });
+    this.#files = new TrackedFiles({ ...options, onChange });
+    this.#processes = new TrackedProcesses({ ...options, onChange });
   }
 
   configure(stored: StoredConfig | null): void {
@@ -68,7 +65,7 @@ export class Trackers {
   scheduleUpdate(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    this.#options.afterInput(() => {
       this.#isScheduled = false;
       const message = this.#buildMessage();
       const text = JSON.stringify(message);

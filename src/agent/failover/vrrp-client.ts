@@ -1,5 +1,5 @@
 /** The supervisor's client for the VRRP process. It connects, reconnects after a failure, and exchanges JSON lines. */
-import { createConnection, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { Clock } from '../kernel/clock.ts';
 import { createLineReader } from '../runtime/line-reader.ts';
 import { applyChanges } from '../vrrp/protocol/report-changes.ts';
@@ -32,7 +32,8 @@ const CONFIGURE_TIMEOUT_MS = 3_000;
 const RECORD_TIMEOUT_MS = 3_000;
 
 export interface VrrpClientOptions {
-  readonly path: string;
+  /** Starts a connection to the VRRP process. The stream emits `connect` when it is open. */
+  readonly connectVrrp: () => Duplex;
   readonly clock: Clock;
   /** Returns the messages to send each time this client connects to the VRRP process. */
   readonly getInitialMessages: () => readonly ToVrrp[];
@@ -51,7 +52,7 @@ export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
 export class VrrpClient {
   readonly #options: VrrpClientOptions;
-  #socket: Socket | undefined;
+  #socket: Duplex | undefined;
   #isConnected = false;
   #hasFirstReport = false;
   #wasAlive = false;
@@ -172,7 +173,7 @@ export class VrrpClient {
   }
 
   #connect(): void {
-    const socket = createConnection(this.#options.path);
+    const socket = this.#options.connectVrrp();
     this.#socket = socket;
     socket.setEncoding('utf8');
     socket.on('connect', () => {

@@ -2,18 +2,18 @@
  * Keeps the mh tables of announced VIPs canonical (see table/hash-table-plan.ts). The kernel does not show the hash
  * weight of a destination that has weight 0, so these are recorded in a file that lasts until the next boot.
  */
+
 import { createHash } from 'node:crypto';
 import { dictionary, weightSchema } from '../../model/config/field-schemas.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import { compareDestinations, describeHashTable, type HashWeights, planHashRepairs } from './table/hash-table-plan.ts';
 
-export interface HashTableKeeperOptions {
+export interface HashTableKeeperOptions extends Runtime {
   readonly ipvs: Ipvs;
-  readonly journal: Journal;
   readonly path: string;
   /** Runs `work` so that the kernel keeps the connections of a deleted destination. */
   readonly keepingConnections: <T>(work: () => Promise<T>) => Promise<T>;
@@ -38,11 +38,9 @@ export class HashTableKeeper {
   #savedText: string;
 
   constructor(options: HashTableKeeperOptions) {
-    const { path, journal } = options;
     this.#options = options;
-    this.#file = new StateFile<SavedWeights>({
-      path,
-      journal,
+    this.#file = new StateFile<SavedWeights>(options, {
+      path: options.path,
       name: 'hash weights',
       schema: dictionary(dictionary(weightSchema)),
       entryDepth: 1,

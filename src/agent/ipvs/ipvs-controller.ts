@@ -13,11 +13,10 @@ import { createViaVipProbe, type PathReservations } from '../checks/probes/via-v
 import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-health-evaluator.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
@@ -36,12 +35,9 @@ import {
   type TableView,
 } from './table-reconciler.ts';
 
-export interface IpvsControllerOptions {
-  readonly clock: Clock;
-  readonly random: () => number;
+export interface IpvsControllerOptions extends Runtime {
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
-  readonly journal: Journal;
   readonly createProbe: (spec: ProbeSpec) => Probe;
   readonly overrides: OverrideStore;
   readonly ownershipPath: string;
@@ -87,25 +83,16 @@ export class IpvsController {
   #isAdopted = false;
 
   constructor(options: IpvsControllerOptions) {
-    const { clock, random, ipvs, journal, createProbe, ownershipPath, leasesPath, withConnectionExpiry } = options;
+    const { clock, random, journal, createProbe } = options;
     const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableReconciler({
-      ipvs,
-      journal,
-      ownershipPath,
-      wall,
-      withConnectionExpiry,
-      setRescheduling: options.setRescheduling,
-      hashTables: options.hashTables,
+      ...options,
       withdrawn: () => this.#masterOnly.getWithdrawnKeys(this.#stored),
       isInternal: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });
     this.#probePaths = new ProbePaths({
-      ipvs,
-      journal,
-      wall,
-      leasesPath,
+      ...options,
       lameDucks: () => this.#masterOnly.lameDucks,
       changes: () => this.#table.internalChangeCount,
     });

@@ -2,11 +2,11 @@
  * Keeps local delivery up to date on a director that is also a realserver (see table/local-delivery-plan.ts): follows
  * the configuration, the VRRP roles and the MAC addresses of the other directors.
  */
+
 import type { Address } from '../../model/address.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Clock } from '../kernel/clock.ts';
 import type { ResolveMacs } from '../kernel/neighbours.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { LocalListenerStore } from './local-listener-store.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
@@ -20,9 +20,7 @@ import {
 } from './table/local-delivery-plan.ts';
 import type { TemporarySysctls } from './temporary-sysctls.ts';
 
-export interface LocalDeliveryOptions {
-  readonly clock: Clock;
-  readonly journal: Journal;
+export interface LocalDeliveryOptions extends Runtime {
   readonly runtimeFolder: string;
   readonly resolveMacs: ResolveMacs;
   readonly temporarySysctls: Pick<TemporarySysctls, 'acquire'>;
@@ -51,7 +49,7 @@ export class LocalDelivery {
 
   constructor(options: LocalDeliveryOptions) {
     this.#options = options;
-    this.#store = new LocalListenerStore(options.runtimeFolder, options.journal);
+    this.#store = new LocalListenerStore(options, options.runtimeFolder);
   }
 
   get services(): readonly DesiredService[] {

@@ -4,10 +4,11 @@
  * then still drain this host's connections. The list is stored until the next reboot, because the agent can restart
  * during that time.
  */
+
 import * as z from 'zod/mini';
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import { addressSchema, durationSchema, portSchema, timeSchema } from '../../model/config/field-schemas.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { LocalListener } from './table/local-delivery-plan.ts';
 
@@ -38,13 +39,12 @@ export class LocalListenerStore {
   readonly #file: StateFile<readonly Entry[]>;
   #entries: readonly Entry[];
 
-  constructor(runtimeFolder: string, journal: Journal) {
-    this.#file = new StateFile({
+  constructor(runtime: Runtime, runtimeFolder: string) {
+    this.#file = new StateFile(runtime, {
       path: `${runtimeFolder}/local-listeners.json`,
       name: 'listeners',
       schema: z.array(entrySchema),
       entryDepth: 1,
-      journal,
       consequence: 'connections to this host can be cut in a service that it has just left',
     });
     this.#entries = this.#file.read() ?? [];

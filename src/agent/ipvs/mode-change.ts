@@ -10,8 +10,9 @@
  * The kernel has no command to delete entries. It does expire those of a deleted destination while the sysctl
  * expire_nodest_conn is on, so each destination is deleted and added again.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+import type { Clock } from '../kernel/clock.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
+import { pause } from '../runtime/pause.ts';
 import {
   destinationKey,
   type IpvsChange,
@@ -54,18 +55,26 @@ export function findModeChanges(changes: readonly IpvsChange[], kernel: readonly
  * Applies the changes in two halves, so that a service with several realservers keeps accepting connections. The
  * sysctl expire_nodest_conn must be on.
  */
-export async function applyModeChanges(ipvs: Ipvs, changes: readonly ModeChange[]): Promise<ModeChangeResult> {
+export async function applyModeChanges(
+  clock: Clock,
+  ipvs: Ipvs,
+  changes: readonly ModeChange[],
+): Promise<ModeChangeResult> {
   const unexpired: string[] = [];
   for (const parity of [0, 1]) {
     const half = changes.filter((_change, index) => index % 2 === parity);
-    const result = await replaceDestinations(ipvs, half);
+    const result = await replaceDestinations(clock, ipvs, half);
     unexpired.push(...result.unexpired);
     if (result.errors.length > 0) return { errors: result.errors, unexpired };
   }
   return { errors: [], unexpired };
 }
 
-async function replaceDestinations(ipvs: Ipvs, changes: readonly ModeChange[]): Promise<ModeChangeResult> {
+async function replaceDestinations(
+  clock: Clock,
+  ipvs: Ipvs,
+  changes: readonly ModeChange[],
+): Promise<ModeChangeResult> {
   const errors: string[] = [];
   const apply = async (batch: readonly IpvsChange[]): Promise<void> => {
     errors.push(...(await ipvs.apply(batch)).flatMap((error) => error?.message ?? []));
@@ -74,7 +83,7 @@ async function replaceDestinations(ipvs: Ipvs, changes: readonly ModeChange[]): 
   for (const waitMs of EXPIRY_WAITS_MS) {
     if (pending.length === 0) break;
     await apply(pending.map((change) => ({ ...change, op: 'delete-destination' })));
-    await pause(waitMs);
+    await pause(clock, waitMs);
     // A destination that is added again keeps its connection counters. At weight 0 it gets no new connections, so the
     // counters show how many old entries remain.
     await apply(

@@ -6,18 +6,15 @@
  * agent cannot tell another program from an operator or from an apply that is still running. The exception is
  * net.ipv4.vs.conntrack: writing it has no side effects, and without it source NAT fails while all checks pass.
  */
-import { readFileSync } from 'node:fs';
+
 import { parseSysctlConf } from '../../model/sysctl-conf.ts';
 import { describeSysctlDrift, findSysctlEffect } from '../../model/sysctl-drift.ts';
-import type { Clock } from '../kernel/clock.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 
-export interface SysctlMonitorOptions {
+export interface SysctlMonitorOptions extends Runtime {
   /** The path of lvsctl's file in /etc/sysctl.d. */
   readonly sysctlFile: string;
-  readonly journal: Journal;
-  readonly clock: Pick<Clock, 'now'>;
   readonly sysctls?: Pick<Sysctls, 'write'>;
 }
 
@@ -62,7 +59,7 @@ export class SysctlMonitor {
   #findDrift(): string[] {
     let text: string;
     try {
-      text = readFileSync(this.#options.sysctlFile, 'utf8');
+      text = this.#options.fs.readFileSync(this.#options.sysctlFile, 'utf8');
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       return code === 'ENOENT' ? [] : [`cannot check the sysctls: ${message}`];

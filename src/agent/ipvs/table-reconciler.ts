@@ -2,7 +2,7 @@
 
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
 import type { HashTableKeeper } from './hash-table-keeper.ts';
@@ -25,10 +25,8 @@ export interface TableView {
   readonly errors: readonly string[];
 }
 
-export interface TableReconcilerOptions {
+export interface TableReconcilerOptions extends Runtime {
   readonly ipvs: Ipvs;
-  readonly journal: Journal;
-  readonly wall: () => number;
   /** File that lists the IPVS services that the agent manages. */
   readonly ownershipPath: string;
   /**
@@ -86,11 +84,10 @@ export class TableReconciler {
 
   constructor(options: TableReconcilerOptions) {
     this.#options = options;
-    this.#log = new TableChangeLog(options.journal, options.wall);
-    this.#ownershipFile = new StateFile({
+    this.#log = new TableChangeLog(options.journal, () => options.clock.wall());
+    this.#ownershipFile = new StateFile(options, {
       ...OWNERSHIP_FORMAT,
       path: options.ownershipPath,
-      journal: options.journal,
       consequence: 'services that are no longer configured may stay in the IPVS table',
     });
     this.#owned = this.#ownershipFile.read() ?? {};
@@ -169,7 +166,7 @@ export class TableReconciler {
   }
 
   async #applyDifference(desired: readonly DesiredService[], reason: string | null): Promise<readonly string[]> {
-    const { ipvs, wall, isInternal, withdrawn } = this.#options;
+    const { ipvs, clock, isInternal, withdrawn } = this.#options;
     const entries = await ipvs.read();
     if (desired === this.#converged?.desired && entries === this.#converged.entries) return [];
     this.#converged = null;
@@ -181,7 +178,7 @@ export class TableReconciler {
       desired,
       entries,
       { ...internalOwnership, ...this.#owned },
-      wall(),
+      clock.wall(),
       withdrawn(),
     );
     for (const id of [...ids, ...desired.map(({ service }) => service.id).filter(isInternal)])
@@ -242,13 +239,13 @@ export class TableReconciler {
     modeChanges: readonly ModeChange[],
     expiresDeleted: boolean,
   ): Promise<string[]> {
-    const { ipvs, withConnectionExpiry } = this.#options;
+    const { clock, ipvs, withConnectionExpiry } = this.#options;
     const postponed = new Set<IpvsChange>(modeChanges);
     const apply = () => ipvs.apply(changes.filter((change) => !postponed.has(change)));
     const results = await (expiresDeleted ? withConnectionExpiry(apply) : apply());
     const errors = results.flatMap((error) => error?.message ?? []);
     if (modeChanges.length === 0) return errors;
-    const result = await withConnectionExpiry(() => applyModeChanges(ipvs, modeChanges));
+    const result = await withConnectionExpiry(() => applyModeChanges(clock, ipvs, modeChanges));
     this.#log.logUnexpired(result.unexpired);
     return [...errors, ...result.errors];
   }

@@ -2,10 +2,11 @@
  * Changes sysctls temporarily and restores them afterwards. The original values are stored on disk, so that they are
  * also restored if the agent crashes while a sysctl is changed.
  */
+
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 
 interface SysctlChange {
@@ -26,7 +27,7 @@ const REPORT_AFTER_RESTORE_MS = 10_000;
 
 export class TemporarySysctls {
   readonly #sysctls: Sysctls;
-  readonly #journal: Journal;
+  readonly #runtime: Runtime;
   readonly #file: StateFile<Readonly<Record<string, SysctlChange>>>;
   readonly #getConfiguredValue: (name: string) => string | undefined;
   #changes: Readonly<Record<string, SysctlChange>>;
@@ -48,17 +49,16 @@ export class TemporarySysctls {
    * not undone if the topology now requires that same value.
    */
   constructor(
+    runtime: Runtime,
     sysctls: Sysctls,
-    journal: Journal,
     path: string,
     getConfiguredValue: (name: string) => string | undefined,
   ) {
     this.#getConfiguredValue = getConfiguredValue;
     this.#sysctls = sysctls;
-    this.#journal = journal;
-    this.#file = new StateFile<Readonly<Record<string, SysctlChange>>>({
+    this.#runtime = runtime;
+    this.#file = new StateFile<Readonly<Record<string, SysctlChange>>>(runtime, {
       path,
-      journal,
       name: 'sysctls',
       schema: dictionary(changeSchema),
       entryDepth: 1,
@@ -71,7 +71,8 @@ export class TemporarySysctls {
 
   /** The sysctls that are temporarily changed or were just restored, by name. */
   get all(): Readonly<Record<string, SysctlChange>> {
-    const recent = [...this.#restored].filter(([, { atMs }]) => performance.now() - atMs < REPORT_AFTER_RESTORE_MS);
+    const nowMs = this.#runtime.clock.now();
+    const recent = [...this.#restored].filter(([, { atMs }]) => nowMs - atMs < REPORT_AFTER_RESTORE_MS);
     return { ...Object.fromEntries(recent.map(([name, { change }]) => [name, change])), ...this.#changes };
   }
 
@@ -146,7 +147,7 @@ export class TemporarySysctls {
   #restore(name: string, change: SysctlChange): void {
     if (this.#sysctls.read(name) === change.now && this.#getConfiguredValue(name) !== change.now) {
       if (!this.#write(name, change.before)) return;
-      this.#restored.set(name, { change, atMs: performance.now() });
+      this.#restored.set(name, { change, atMs: this.#runtime.clock.now() });
     }
     const { [name]: _, ...rest } = this.#changes;
     this.#save(rest);
@@ -155,7 +156,7 @@ export class TemporarySysctls {
   #write(name: string, value: string): boolean {
     const error = this.#sysctls.write(name, value);
     if (error !== undefined && error.message !== this.#lastError)
-      this.#journal.log('error', 'agent.sysctl_write_failed', error.message);
+      this.#runtime.journal.log('error', 'agent.sysctl_write_failed', error.message);
     this.#lastError = error?.message ?? '';
     return error === undefined;
   }

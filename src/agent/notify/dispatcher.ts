@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import type { AlertTestReport } from '../../model/status/alert-test.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Clock } from '../kernel/clock.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { AlerterOptions } from './alerts/alerter.ts';
 import { Alerter } from './alerts/alerter.ts';
 import { FailureStore } from './alerts/failure-store.ts';
 import {
@@ -26,10 +26,7 @@ import { ServiceNotifier } from './scripts/service-notifier.ts';
 import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
 import { UnknownRouterEvents } from './unknown-router-events.ts';
 
-export interface NotificationDispatcherOptions {
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly journal: Journal;
+export interface NotificationDispatcherOptions extends Runtime, Pick<AlerterOptions, 'createChannels'> {
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
   /**
@@ -60,23 +57,21 @@ export class NotificationDispatcher {
   #reclaiming: readonly VrrpSubject[] = [];
 
   constructor(options: NotificationDispatcherOptions) {
-    const { clock, random, journal, runProgram, stateFolder } = options;
+    const { clock, journal, runProgram, stateFolder } = options;
     this.#options = options;
-    const openStore = (file: string): LastNotifiedStore => new LastNotifiedStore(join(stateFolder, file), journal);
+    const openStore = (file: string): LastNotifiedStore => new LastNotifiedStore(options, join(stateFolder, file));
     const lastNotified = openStore('notified.json');
     // A reboot undoes what the commands did. After a crash, the stored states do not show that the director has stopped.
-    detectReboot(options, journal, () => lastNotified.markAllStopped());
+    detectReboot(options, () => lastNotified.markAllStopped());
     this.#notifier = new Notifier({ clock, journal, run: runProgram, lastNotified });
-    const spool = new Spool({ folder: join(stateFolder, 'alerts'), journal, wall: () => clock.wall() });
+    const spool = new Spool({ ...options, folder: join(stateFolder, 'alerts') });
     this.services = new ServiceNotifier(options);
     this.#alerter = new Alerter({
-      clock,
-      random,
-      journal,
+      ...options,
       spool,
       lastNotified: openStore('alerted.json'),
-      failures: new FailureStore(join(stateFolder, 'alert-failures.json'), journal),
-      incidents: new OpenIncidents(join(stateFolder, 'alert-incidents.json'), journal),
+      failures: new FailureStore(options, join(stateFolder, 'alert-failures.json')),
+      incidents: new OpenIncidents(options, join(stateFolder, 'alert-incidents.json')),
     });
     this.#unknownRouters = new UnknownRouterEvents(journal);
     this.#transitions = new StateChangeTracker((change) => this.#onStateChange(change));
@@ -162,7 +157,7 @@ export class NotificationDispatcher {
   scheduleHealthChanges(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    this.#options.afterInput(() => {
       this.#isScheduled = false;
       this.checkHealthChanges();
     });

@@ -2,10 +2,11 @@
  * Stores the last notified state of each subject (instance, sync group, service quorum or realserver). It uses a small
  * JSON file, so that the states survive restarts.
  */
+
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
 import { type Renames, renameKeys } from '../../model/config/renamed-instances.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { NotifiedState } from './instances-and-sync-groups.ts';
 
@@ -30,10 +31,9 @@ export class LastNotifiedStore {
    * @param scheduleWrite - decides when the file is written. By default, the file is written immediately. Pass a
    * function that delays the write to save many changes at once.
    */
-  constructor(path: string, journal: Journal, scheduleWrite: (write: () => void) => void = (write) => write()) {
-    this.#file = new StateFile<Readonly<Record<string, LastNotified>>>({
+  constructor(runtime: Runtime, path: string, scheduleWrite: (write: () => void) => void = (write) => write()) {
+    this.#file = new StateFile<Readonly<Record<string, LastNotified>>>(runtime, {
       path,
-      journal,
       name: 'states',
       schema: dictionary(entrySchema),
       entryDepth: 1,

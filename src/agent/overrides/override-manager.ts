@@ -13,13 +13,11 @@ import { consumeReplacedConfig } from '../config/replaced-config.ts';
 import { isSameOverrideTarget, type Override, type OverrideTarget } from '../ipvs/table/weight-override.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import { HttpError } from '../runtime/http-error.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { OverrideStore } from './override-store.ts';
 
-export interface OverrideManagerOptions {
+export interface OverrideManagerOptions extends Runtime {
   readonly store: OverrideStore;
-  readonly journal: Journal;
-  readonly wall: () => number;
   readonly config: () => Config | null;
   /**
    * Updates the kernel's IPVS table to match the configuration and the overrides, and resolves when the update is done.
@@ -49,8 +47,8 @@ export class OverrideManager {
 
   /** Gives the stored overrides the names of the configuration that the agent starts with. */
   start(stored: StoredConfig | null, configFolder: string): void {
-    const { store, journal } = this.#options;
-    consumeReplacedConfig(configFolder, journal, (replaced) => store.adoptNames(replaced));
+    const { store } = this.#options;
+    consumeReplacedConfig(this.#options, configFolder, (replaced) => store.adoptNames(replaced));
     if (stored !== null) store.configure(stored);
   }
 
@@ -114,7 +112,7 @@ export class OverrideManager {
    * ignored when it is computed.
    */
   expire(): void {
-    this.#logEnded('override.expired', this.#options.store.expire(this.#options.wall()), 'has expired');
+    this.#logEnded('override.expired', this.#options.store.expire(this.#options.clock.wall()), 'has expired');
   }
 
   #logEnded(code: EventCode, removed: readonly Override[], outcome: string): void {

@@ -29,17 +29,14 @@ import {
   type Tombstone,
   toStoredOverrides,
 } from '../ipvs/table/weight-override-set.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
 import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
 
-export interface OverrideStoreOptions {
+export interface OverrideStoreOptions extends Runtime {
   /** Folder of the files. Tombstones have their own file, so that release 0.1.0 can still read overrides.json. */
   readonly folder: string;
-  readonly journal: Journal;
-  /** Returns the current wall-clock time in epoch ms. */
-  readonly wall: () => number;
 }
 
 export interface MergeResult {
@@ -67,23 +64,23 @@ export class OverrideStore {
 
   constructor(options: OverrideStoreOptions) {
     this.#options = options;
-    const { folder, journal } = options;
-    const shared = { journal, entryDepth: 1, readFailedCode: 'override.read_failed' } as const;
-    this.#overridesFile = new StateFile({
+    const { folder } = options;
+    const shared = { entryDepth: 1, readFailedCode: 'override.read_failed' } as const;
+    this.#overridesFile = new StateFile(options, {
       ...shared,
       path: `${folder}/overrides.json`,
       name: 'overrides',
       schema: overridesSchema,
       consequence: 'saved drains and weight overrides are missing unless another director has them',
     });
-    this.#removalsFile = new StateFile({
+    this.#removalsFile = new StateFile(options, {
       ...shared,
       path: `${folder}/removals.json`,
       name: 'removals',
       schema: removalsSchema,
       consequence: 'drains that were already removed may be synced back from another director',
     });
-    this.#namesFile = new StateFile({
+    this.#namesFile = new StateFile(options, {
       ...shared,
       path: `${folder}/names.json`,
       name: 'names',
@@ -95,7 +92,7 @@ export class OverrideStore {
     this.#names = this.#namesFile.read() ?? { history: [] };
     // Reconcile the two files when loading them. After a crash between writing one file and the other, they can contain
     // both an override and the marker of its removal (its tombstone).
-    this.#overrideSet = mergeOverrides(this.#names.pending ?? saved, EMPTY_SET, options.wall());
+    this.#overrideSet = mergeOverrides(this.#names.pending ?? saved, EMPTY_SET, options.clock.wall());
     if (this.#names.pending !== undefined) this.#save(this.#overrideSet);
   }
 
@@ -131,7 +128,7 @@ export class OverrideStore {
     const renamed =
       returning.length === 0
         ? kept
-        : mergeOverrides(kept, { overrides: returning, removals: [] }, this.#options.wall());
+        : mergeOverrides(kept, { overrides: returning, removals: [] }, this.#options.clock.wall());
     this.#logRenames(renames);
     this.#renames.clear();
     if (renamed === this.#overrideSet) this.#saveNames({ ...this.#names, history });
@@ -166,7 +163,7 @@ export class OverrideStore {
   /** Adds overrides and saves them to disk. */
   add(added: readonly Override[]): void {
     const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
-    this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.wall()));
+    this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.clock.wall()));
   }
 
   /**
@@ -182,7 +179,7 @@ export class OverrideStore {
   ): readonly Override[] {
     const kept = withoutOverrides(this.all, realservers, services);
     const removed = this.all.filter((override) => !kept.includes(override));
-    const wallMs = this.#options.wall();
+    const wallMs = this.#options.clock.wall();
     const others = remoteTargets.filter((target) => !removed.some((known) => isSameOverrideTarget(known, target)));
     const removals = createTombstones([...removed, ...others.map((target) => ({ ...target, since: 0 }))], wallMs);
     if (removals.length > 0) this.#save(mergeOverrides(this.#overrideSet, { overrides: [], removals }, wallMs));
@@ -207,7 +204,7 @@ export class OverrideStore {
     const before = this.all;
     const renames = this.#getRenames(configHash);
     const renamed = renames === undefined ? remote : renameOverrides(remote, renames.incoming);
-    const overrideSet = mergeOverrides(this.#overrideSet, renamed, this.#options.wall());
+    const overrideSet = mergeOverrides(this.#overrideSet, renamed, this.#options.clock.wall());
     const added = findMissing(before, overrideSet.overrides);
     const removed = findMissing(overrideSet.overrides, before);
     const hasChanged =

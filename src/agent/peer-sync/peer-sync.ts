@@ -16,9 +16,8 @@ import type { BlockManager } from '../blocks/block-manager.ts';
 import { serializeBlock } from '../blocks/block-set.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
-import type { Clock } from '../kernel/clock.ts';
 import type { Datagrams } from '../kernel/peer-udp-sockets.ts';
-import type { Journal } from '../runtime/journal.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { encodeEntry, encodePeerMessage, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
@@ -58,10 +57,8 @@ const MAX_BATCHES = 64;
 /** The parts of a message that differ between the datagrams of one broadcast. */
 type MessageContent = Pick<PeerSyncMessage, 'entries' | 'blocks' | 'isRecipientRemoved'>;
 
-export interface PeerSyncOptions {
-  readonly clock: Clock;
+export interface PeerSyncOptions extends Runtime {
   readonly datagrams: Datagrams;
-  readonly journal: Journal;
   readonly keyPath: string;
   readonly overrides: SyncedOverrides;
   readonly blocks: Pick<BlockManager, 'records' | 'digest' | 'isPending' | 'mergeFromPeer'>;
@@ -108,7 +105,7 @@ export class PeerSync {
   #cancelTimer = (): void => {};
 
   constructor(options: PeerSyncOptions) {
-    const { clock, datagrams, keyPath, journal } = options;
+    const { clock, journal } = options;
     this.#options = options;
     this.#startedAt = clock.wall();
     this.#receiver = new PeerReceiver(clock, journal, (message) =>
@@ -118,12 +115,7 @@ export class PeerSync {
     this.#pendingBlocks = new PendingBatches(clock);
     this.#monitor = new PeerMonitor(journal);
     this.#digests = new OverrideDigests(options.overrides);
-    this.#transport = new SignedTransport({
-      datagrams,
-      keyPath,
-      wall: () => clock.wall(),
-      onMessage: (bytes, source) => this.#receive(bytes, source),
-    });
+    this.#transport = new SignedTransport({ ...options, onMessage: (bytes, source) => this.#receive(bytes, source) });
   }
 
   start(): void {

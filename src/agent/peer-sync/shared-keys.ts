@@ -3,8 +3,9 @@
  * file with two lines: the fingerprint and the 32-byte key in hex. After a key change, a director signs with both keys
  * and accepts both for a while, so that directors can be updated one at a time without losing contact.
  */
-import { readFileSync, statSync } from 'node:fs';
+
 import { parseKeyFile } from '../../model/config/peer-sync-settings.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { sha256 } from './datagram-signature.ts';
 
 /** How long the previous key stays in use. This is longer than the `lvsctl apply` run that replaces the key. */
@@ -17,7 +18,7 @@ interface Key {
 
 export class PeerSyncKeys {
   readonly #path: string;
-  readonly #wall: () => number;
+  readonly #runtime: Runtime;
   #current: Key | null = null;
   /** The key that was current before the file was replaced, if that happened while this process was running. */
   #replaced: { readonly key: Key; readonly until: number } | null = null;
@@ -25,25 +26,28 @@ export class PeerSyncKeys {
   #error: string | null = null;
 
   /** @param path - the key file; the previous key is in `<path>.former` */
-  constructor(path: string, wall: () => number) {
+  constructor(runtime: Runtime, path: string) {
     this.#path = path;
-    this.#wall = wall;
+    this.#runtime = runtime;
     this.refresh();
   }
 
   /** Re-reads the key files. If the key file was deleted, its key stays in use until a new one appears. */
   refresh(): void {
-    const [key, error] = readKey(this.#path);
+    const former = `${this.#path}.former`;
+    const [key, error] = readKey(this.#runtime, this.#path);
     this.#error = error;
-    this.#previousOnDisk = isRecent(`${this.#path}.former`, this.#wall()) ? readKey(`${this.#path}.former`)[0] : null;
+    this.#previousOnDisk = isRecent(this.#runtime, former) ? readKey(this.#runtime, former)[0] : null;
     if (key === null || key.id === this.#current?.id) return;
-    if (this.#current !== null) this.#replaced = { key: this.#current, until: this.#wall() + PREVIOUS_KEY_LIFETIME_MS };
+    if (this.#current !== null)
+      this.#replaced = { key: this.#current, until: this.#runtime.clock.wall() + PREVIOUS_KEY_LIFETIME_MS };
     this.#current = key;
   }
 
   /** All keys for signing and verifying, newest first. Empty if there is no key. */
   get all(): readonly Uint8Array[] {
-    const before = this.#replaced !== null && this.#replaced.until > this.#wall() ? this.#replaced.key : null;
+    const before =
+      this.#replaced !== null && this.#replaced.until > this.#runtime.clock.wall() ? this.#replaced.key : null;
     const known = [this.#current, before, this.#previousOnDisk].filter((key) => key !== null);
     return [...new Set(known.map(({ hex }) => hex))].map((hex) => Buffer.from(hex, 'hex'));
   }
@@ -59,13 +63,13 @@ export class PeerSyncKeys {
   }
 }
 
-function isRecent(path: string, wallMs: number): boolean {
-  return (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > wallMs - PREVIOUS_KEY_LIFETIME_MS;
+function isRecent({ clock, fs }: Runtime, path: string): boolean {
+  return (fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > clock.wall() - PREVIOUS_KEY_LIFETIME_MS;
 }
 
-function readKey(path: string): [Key, null] | [null, string] {
+function readKey({ fs }: Runtime, path: string): [Key, null] | [null, string] {
   try {
-    const key = parseKeyFile(readFileSync(path, 'utf8'), sha256);
+    const key = parseKeyFile(fs.readFileSync(path, 'utf8'), sha256);
     return key === undefined
       ? [null, `the key file ${path} is corrupt; delete it and run \`lvsctl apply\``]
       : [key, null];

@@ -6,16 +6,16 @@
 import type { Address } from '../../model/address.ts';
 import { PEER_SYNC_PORT } from '../../model/config/peer-sync-settings.ts';
 import type { DatagramSocket, Datagrams } from '../kernel/peer-udp-sockets.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { signDatagram, verifyDatagram } from './datagram-signature.ts';
 import { PeerSyncKeys } from './shared-keys.ts';
 
 /** The maximum size of a valid peer sync datagram. It is large only with hundreds of VRRP instances. */
 const MAX_DATAGRAM_BYTES = 60_000;
 
-export interface SignedTransportOptions {
+export interface SignedTransportOptions extends Runtime {
   readonly datagrams: Datagrams;
   readonly keyPath: string;
-  readonly wall: () => number;
   /**
    * Called for each received datagram.
    * @param bytes - the payload, or undefined if no key matches its signature
@@ -31,7 +31,7 @@ export class SignedTransport {
 
   constructor(options: SignedTransportOptions) {
     this.#options = options;
-    this.#keys = new PeerSyncKeys(options.keyPath, options.wall);
+    this.#keys = new PeerSyncKeys(options, options.keyPath);
   }
 
   /** Re-reads the key and, if there is one, binds the socket to `address`. An undefined address closes the socket. */

@@ -2,6 +2,7 @@
  * Copies the connection tables of the peers, and offers this director's table to them. The kernel syncs a connection
  * only when it has traffic, so a director that has been away would never learn the idle ones.
  */
+
 import type { Address } from '../../model/address.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
 import { canRelayConnections } from '../../model/config/listeners.ts';
@@ -16,11 +17,12 @@ import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { IpvsTimeouts, ServiceEntry } from '../wire/ipvs.ts';
-import { type Channel, ChannelListener, connectChannel } from './channel.ts';
+import { Channel } from './channel.ts';
 import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
 import { selectEntries } from './offered-entries.ts';
 import { type Attempt, formatFailure, PeerResync } from './peer-resync.ts';
 import { countEntries, serveTable } from './serve-table.ts';
+import type { ResyncTransport } from './tls-transport.ts';
 
 /** An older kernel lists this many entries in a second or two. */
 const SMALL_TABLE = 30_000;
@@ -28,6 +30,7 @@ const SMALL_TABLE = 30_000;
 export interface ResyncManagerOptions {
   readonly clock: Clock;
   readonly journal: Journal;
+  readonly resyncTransport: ResyncTransport;
   readonly connectionTable: ConnectionTableAccess;
   readonly peers: () => readonly Peer[];
   readonly keys: () => readonly Uint8Array[];
@@ -49,7 +52,7 @@ interface Setup extends StoredConfig {
 
 export class ResyncManager {
   readonly #options: ResyncManagerOptions;
-  readonly #listener: ChannelListener;
+  readonly #listener: ReturnType<ResyncTransport['createListener']>;
   /** The channel on which each peer is copying this director's table. */
   readonly #served = new Map<Address, Channel>();
   #resyncs = new Map<string, PeerResync>();
@@ -58,10 +61,10 @@ export class ResyncManager {
 
   constructor(options: ResyncManagerOptions) {
     this.#options = options;
-    this.#listener = new ChannelListener({
+    this.#listener = options.resyncTransport.createListener({
       keys: options.keys,
       isPeer: (source) => options.peers().some(({ address }) => address === source),
-      onChannel: (channel, source) => void this.#serve(channel, source),
+      onStream: (stream, source) => void this.#serve(new Channel(options.clock, stream), source),
     });
   }
 
@@ -169,11 +172,11 @@ export class ResyncManager {
   }
 
   async #copy(peer: Peer, attempt: Attempt): Promise<void> {
-    const { clock, keys, connectionTable } = this.#options;
+    const { clock, keys, connectionTable, resyncTransport } = this.#options;
     const { signal } = attempt;
     if (this.#setup === null) throw new Error('connection sync is off');
     const { config, address, endpoint } = this.#setup;
-    const channel = await connectChannel(address, peer.address, keys());
+    const channel = new Channel(clock, await resyncTransport.connect(address, peer.address, keys()));
     signal.addEventListener('abort', () => channel.close());
     try {
       signal.throwIfAborted();

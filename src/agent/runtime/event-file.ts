@@ -2,10 +2,12 @@
  * Stores recent events on disk, so that they are still available after a restart. It uses two append-only JSON Lines
  * files. When the current file is full, it is renamed and replaces the older file. Writes are batched and asynchronous.
  */
-import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { appendFile, rename } from 'node:fs/promises';
+
 import { dirname } from 'node:path';
 import type { AgentEvent } from '../../model/status/event.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { FileSystem } from './json-file.ts';
+import type { Runtime } from './runtime.ts';
 import { setAside } from './set-aside-files.ts';
 
 const MAX_LINES_PER_FILE = 1_000;
@@ -13,10 +15,12 @@ const FLUSH_DELAY_MS = 500;
 const EVENT_START = '{"seq":';
 
 export class EventFile {
+  readonly #clock: Clock;
+  readonly #fs: FileSystem;
   readonly #path: string;
   readonly #onError: (message: string) => void;
   #buffer: string[] = [];
-  #timer: NodeJS.Timeout | undefined;
+  #cancelTimer: (() => void) | undefined;
   #writing: Promise<void> = Promise.resolve();
   #lines = 0;
   #hasFailed = false;
@@ -24,7 +28,9 @@ export class EventFile {
   #isTorn = false;
 
   /** @param onError - called once when writes start to fail; the journal keeps working in memory */
-  constructor(path: string, onError: (message: string) => void) {
+  constructor({ clock, fs }: Pick<Runtime, 'clock' | 'fs'>, path: string, onError: (message: string) => void) {
+    this.#clock = clock;
+    this.#fs = fs;
     this.#path = path;
     this.#onError = onError;
   }
@@ -46,16 +52,16 @@ export class EventFile {
   /** Writes the buffered events immediately. Call it before the process exits. */
   async close(): Promise<void> {
     await this.#writing;
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     const lines = this.#takeBuffer();
     if (lines.length === 0) return;
     try {
-      mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
+      this.#fs.mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
       if (this.#lines >= MAX_LINES_PER_FILE) {
-        renameSync(this.#path, `${this.#path}.1`);
+        this.#fs.renameSync(this.#path, `${this.#path}.1`);
         this.#lines = 0;
       }
-      appendFileSync(this.#path, this.#join(lines), { mode: 0o600 });
+      this.#fs.appendFileSync(this.#path, this.#join(lines), { mode: 0o600 });
       this.#recordSuccess(lines);
     } catch (error) {
       this.#recordFailure(lines, error);
@@ -63,9 +69,9 @@ export class EventFile {
   }
 
   #scheduleWrite(): void {
-    this.#timer ??= setTimeout(() => {
+    this.#cancelTimer ??= this.#clock.setTimer(this.#clock.now() + FLUSH_DELAY_MS, () => {
       this.#writing = this.#writing.then(() => this.#write());
-    }, FLUSH_DELAY_MS).unref();
+    });
   }
 
   async #write(): Promise<void> {
@@ -73,9 +79,9 @@ export class EventFile {
     try {
       if (this.#lines >= MAX_LINES_PER_FILE) {
         this.#lines = 0;
-        await rename(this.#path, `${this.#path}.1`);
+        await this.#fs.promises.rename(this.#path, `${this.#path}.1`);
       }
-      await appendFile(this.#path, this.#join(lines), { mode: 0o600 });
+      await this.#fs.promises.appendFile(this.#path, this.#join(lines), { mode: 0o600 });
       this.#recordSuccess(lines);
     } catch (error) {
       this.#recordFailure(lines, error);
@@ -84,7 +90,7 @@ export class EventFile {
   }
 
   #takeBuffer(): string[] {
-    this.#timer = undefined;
+    this.#cancelTimer = undefined;
     return this.#buffer.splice(0);
   }
 
@@ -109,13 +115,13 @@ export class EventFile {
   /** Returns the text of a file. A file that exists but cannot be read is set aside, so that rotation cannot drop it. */
   #readText(path: string): string {
     try {
-      return readFileSync(path, 'utf8');
+      return this.#fs.readFileSync(path, 'utf8');
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === 'ENOENT' || code === 'ENOTDIR') return '';
       try {
-        this.#onError(`cannot read ${path}: ${message}; the file is kept as ${setAside(path)}`);
-        rmSync(path, { force: true });
+        this.#onError(`cannot read ${path}: ${message}; the file is kept as ${setAside(this.#fs, path)}`);
+        this.#fs.rmSync(path, { force: true });
       } catch (cause) {
         this.#onError(`cannot read ${path} or set it aside: ${(cause as Error).message}`);
       }

@@ -1,26 +1,17 @@
 /** Reads and writes JSON files. Writes are crash-safe: write a temporary file, fsync it, then rename it. */
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-  writevSync,
-} from 'node:fs';
-import { mkdir, open, rename, rm } from 'node:fs/promises';
+import type * as nodeFs from 'node:fs';
 import { dirname } from 'node:path';
+
+export type FileSystem = typeof nodeFs;
 
 /**
  * Returns the parsed content, or undefined if the file does not exist.
  * @throws SyntaxError, or the I/O error
  */
-export function readJson(path: string): unknown {
+export function readJson(fs: FileSystem, path: string): unknown {
   let text: string;
   try {
-    text = readFileSync(path, 'utf8');
+    text = fs.readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
@@ -42,45 +33,45 @@ export function parseJson(text: string): unknown {
  * Writes a value to a JSON file. The file gets mode 0600, because a configuration contains secret keys.
  * @throws the I/O error, for example when the disk is full
  */
-export function writeJson(path: string, value: unknown): void {
-  writeParts(path, [Buffer.from(`${JSON.stringify(value)}\n`)]);
+export function writeJson(fs: FileSystem, path: string, value: unknown): void {
+  writeParts(fs, path, [Buffer.from(`${JSON.stringify(value)}\n`)]);
 }
 
 /** Like {@link writeJson}, for a text that is too long to be built as one string. */
-export function writeParts(path: string, parts: readonly Uint8Array[]): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+export function writeParts(fs: FileSystem, path: string, parts: readonly Uint8Array[]): void {
+  fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;
-  const file = openSync(temporaryPath, 'w', 0o600);
+  const file = fs.openSync(temporaryPath, 'w', 0o600);
   try {
-    let written = writevSync(file, parts);
+    let written = fs.writevSync(file, parts);
     // A full disk ends writev early, without an error. Writing the rest reports that error.
     for (const part of parts) {
-      if (written < part.length) writeFileSync(file, part.subarray(written));
+      if (written < part.length) fs.writeFileSync(file, part.subarray(written));
       written = Math.max(0, written - part.length);
     }
-    fsyncSync(file);
+    fs.fsyncSync(file);
   } catch (error) {
-    rmSync(temporaryPath, { force: true });
+    fs.rmSync(temporaryPath, { force: true });
     throw error;
   } finally {
-    closeSync(file);
+    fs.closeSync(file);
   }
-  renameSync(temporaryPath, path);
+  fs.renameSync(temporaryPath, path);
 }
 
 /** Like {@link writeJson}, but does not block the event loop. Writes to the same file must not overlap. */
-export async function writeJsonAsync(path: string, value: unknown): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+export async function writeJsonAsync(fs: FileSystem, path: string, value: unknown): Promise<void> {
+  await fs.promises.mkdir(dirname(path), { recursive: true, mode: 0o700 });
   const temporaryPath = `${path}.new`;
-  const file = await open(temporaryPath, 'w', 0o600);
+  const file = await fs.promises.open(temporaryPath, 'w', 0o600);
   try {
     await file.writeFile(`${JSON.stringify(value)}\n`);
     await file.sync();
   } catch (error) {
-    await rm(temporaryPath, { force: true });
+    await fs.promises.rm(temporaryPath, { force: true });
     throw error;
   } finally {
     await file.close();
   }
-  await rename(temporaryPath, path);
+  await fs.promises.rename(temporaryPath, path);
 }

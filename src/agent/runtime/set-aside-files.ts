@@ -2,8 +2,9 @@
  * Keeps unreadable state files under a new name, so that an operator or a newer release can still use their content.
  * The agent never changes or deletes a file that was set aside.
  */
-import { linkSync, lstatSync, readdirSync, renameSync } from 'node:fs';
+
 import { join } from 'node:path';
+import type { FileSystem } from './json-file.ts';
 
 const SET_ASIDE_NAME = /\.unreadable-\d+$/;
 
@@ -13,29 +14,30 @@ const SET_ASIDE_NAME = /\.unreadable-\d+$/;
  * @returns the new name
  * @throws the I/O error
  */
-export function setAside(path: string, base = path): string {
-  const original = lstatSync(path);
+export function setAside(fs: FileSystem, path: string, base = path): string {
+  const original = fs.lstatSync(path);
   for (let number = 1; ; number++) {
     const copy = `${base}.unreadable-${number}`;
-    const existing = lstatSync(copy, { throwIfNoEntry: false });
+    const existing = fs.lstatSync(copy, { throwIfNoEntry: false });
     if (existing?.ino === original.ino) return copy;
     if (existing !== undefined) continue;
-    if (original.isDirectory()) renameSync(path, copy);
-    else linkSync(path, copy);
+    if (original.isDirectory()) fs.renameSync(path, copy);
+    else fs.linkSync(path, copy);
     return copy;
   }
 }
 
 /** Returns one alarm for each file that was set aside. The alarm lasts until an operator removes the file. */
-export function getSetAsideAlarms(folders: readonly string[]): string[] {
+export function getSetAsideAlarms(fs: FileSystem, folders: readonly string[]): string[] {
   return [...new Set(folders)]
-    .flatMap(listSetAsideFiles)
+    .flatMap((folder) => listSetAsideFiles(fs, folder))
     .map((path) => `a state file was unreadable and is kept as ${path}; check its content, then delete it`);
 }
 
-function listSetAsideFiles(folder: string): string[] {
+function listSetAsideFiles(fs: FileSystem, folder: string): string[] {
   try {
-    return readdirSync(folder)
+    return fs
+      .readdirSync(folder)
       .filter((name) => SET_ASIDE_NAME.test(name))
       .map((name) => join(folder, name));
   } catch {

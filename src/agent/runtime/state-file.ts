@@ -3,10 +3,11 @@
  * replaces it, and its valid entries are still used. A value that cannot be written, for example because the disk is
  * full, raises an alarm and is written as soon as possible.
  */
-import { rmSync } from 'node:fs';
+
 import type { EventCode } from '../../model/status/event-code.ts';
-import type { Journal } from './journal.ts';
+import type { FileSystem } from './json-file.ts';
 import { readJson, writeJson, writeParts } from './json-file.ts';
+import type { Runtime } from './runtime.ts';
 import { setAside } from './set-aside-files.ts';
 import { type RecoveredState, recoverEntries, type StateFormat, withUnknownFields } from './state-format.ts';
 
@@ -14,7 +15,6 @@ const WRITE_RETRY_MS = 1_000;
 
 export interface StateFileOptions<T> extends StateFormat<T> {
   readonly path: string;
-  readonly journal: Journal;
   /** What happens without the content of the file. It completes the sentence "…, so …". */
   readonly consequence: string;
   /** @default 'agent.state_read_failed' */
@@ -28,9 +28,9 @@ export interface StateFileOptions<T> extends StateFormat<T> {
 }
 
 /** Reads the valid part of a state file, and changes nothing. A missing file has no value and no problem. */
-export function readStateFile<T>(path: string, format: StateFormat<T>): RecoveredState<T> {
+export function readStateFile<T>(fs: FileSystem, path: string, format: StateFormat<T>): RecoveredState<T> {
   try {
-    const content = readJson(path);
+    const content = readJson(fs, path);
     return content === undefined ? { value: undefined, problem: null } : recoverEntries(format, content);
   } catch (error) {
     return { value: undefined, problem: (error as Error).message };
@@ -38,17 +38,17 @@ export function readStateFile<T>(path: string, format: StateFormat<T>): Recovere
 }
 
 export class StateFile<T> {
-  readonly #options: StateFileOptions<T>;
+  readonly #options: StateFileOptions<T> & Pick<Runtime, 'clock' | 'fs' | 'journal'>;
   /** The content that was last read or written. It is kept only if the format preserves unknown fields. */
   #stored: T | undefined;
   #readProblem: string | null = null;
   /** True while the file is unreadable and has no second name yet. Nothing may replace it during that time. */
   #mustSetAside = false;
   #writeProblem: string | null = null;
-  #retryTimer: NodeJS.Timeout | undefined;
+  #cancelRetry = (): void => {};
 
-  constructor(options: StateFileOptions<T>) {
-    this.#options = options;
+  constructor({ clock, fs, journal }: Runtime, options: StateFileOptions<T>) {
+    this.#options = { ...options, clock, fs, journal };
   }
 
   /** Why the last read did not return the whole file, or null. */
@@ -63,8 +63,8 @@ export class StateFile<T> {
 
   /** Returns the valid entries of the file, or undefined if the file is missing or nothing in it is valid. */
   read(): T | undefined {
-    const { path, journal, consequence, readFailedCode = 'agent.state_read_failed' } = this.#options;
-    const { value, problem } = readStateFile(path, this.#options);
+    const { fs, path, journal, consequence, readFailedCode = 'agent.state_read_failed' } = this.#options;
+    const { value, problem } = readStateFile(fs, path, this.#options);
     this.#stored = this.#options.entryFields && value;
     this.#readProblem = problem;
     if (problem === null) return value;
@@ -82,8 +82,9 @@ export class StateFile<T> {
       this.writeOrThrow(value);
     } catch (error) {
       this.#reportWriteProblem((error as Error).message);
-      clearTimeout(this.#retryTimer);
-      this.#retryTimer = setTimeout(() => this.#retry(value), WRITE_RETRY_MS).unref();
+      this.#cancelRetry();
+      const { clock } = this.#options;
+      this.#cancelRetry = clock.setTimer(clock.now() + WRITE_RETRY_MS, () => this.#retry(value));
     }
   }
 
@@ -93,14 +94,14 @@ export class StateFile<T> {
    * @throws the I/O error
    */
   writeOrThrow(value: T | undefined): void {
-    const { path, journal } = this.#options;
+    const { fs, path, journal } = this.#options;
     if (this.#mustSetAside) this.#setAside();
     const content = value === undefined ? undefined : withUnknownFields(this.#options, this.#stored, value);
-    if (content === undefined) rmSync(path, { force: true });
-    else if (this.#options.serialize) writeParts(path, this.#options.serialize(content));
-    else writeJson(path, content);
+    if (content === undefined) fs.rmSync(path, { force: true });
+    else if (this.#options.serialize) writeParts(fs, path, this.#options.serialize(content));
+    else writeJson(fs, path, content);
     this.#stored = this.#options.entryFields && content;
-    clearTimeout(this.#retryTimer);
+    this.#cancelRetry();
     if (this.#writeProblem === null) return;
     this.#writeProblem = null;
     journal.setAlarm(path, null);
@@ -134,10 +135,10 @@ export class StateFile<T> {
   }
 
   #setAside(): string {
-    const { path, journal } = this.#options;
+    const { fs, path, journal } = this.#options;
     let copy = path;
     try {
-      copy = setAside(path);
+      copy = setAside(fs, path);
     } catch (error) {
       // After a failed attempt, an operator may have moved the file away.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

@@ -6,6 +6,7 @@ import { Announcer } from '../../../src/agent/bgp/announcer.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeAnnouncementNetwork } from '../kernel/fakes/fake-announcement-network.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const VIP = '10.9.0.1';
@@ -58,10 +59,12 @@ function start({
     () => 0,
   );
   const announcer = new Announcer({
+    ...createRuntime(),
     clock,
     journal,
     stateFolder,
     announcementNetwork: network,
+    bird: { close() {} },
     observe,
     createDigester: () => () => '',
     onChange() {},

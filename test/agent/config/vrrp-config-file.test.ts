@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -6,13 +6,14 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ConfigStore } from '../../../src/agent/config/config-store.ts';
 import { removeServices } from '../../../src/agent/config/remove-services.ts';
 import { readVrrpConfig } from '../../../src/agent/config/vrrp-config-file.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 let folder: string;
 let path: string;
 let cachePath: string;
 const stored = storedConfig(webTopology({ ports: [1, 2] }));
-const createStore = () => new ConfigStore(path, { log: () => undefined } as never);
+const createStore = () => new ConfigStore(createRuntime({ journal: { log: () => undefined } as never }), path);
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'vrrp-config-'));
@@ -25,24 +26,24 @@ it('gives the VRRP process a private file without services, and removes it with 
   const text = readFileSync(cachePath, 'utf8');
   expect([text.includes('scheduler'), statSync(cachePath).mode & 0o777]).toEqual([false, 0o600]);
   writeFileSync(cachePath, text.replace('"self":"lb1"', '"self":"from the cache"'));
-  expect(readVrrpConfig(path)).toMatchObject({ self: 'from the cache', config: { services: { length: 1 } } });
+  expect(readVrrpConfig(fs, path)).toMatchObject({ self: 'from the cache', config: { services: { length: 1 } } });
   createStore().save(null);
-  expect([readVrrpConfig(path), statSync(cachePath, { throwIfNoEntry: false })]).toEqual([undefined, undefined]);
+  expect([readVrrpConfig(fs, path), statSync(cachePath, { throwIfNoEntry: false })]).toEqual([undefined, undefined]);
 });
 
 it.each(['', '{', 'null', '[]', '{"format":2}'])('reads the same from config.json if the cache is %j', (text) => {
   createStore().save(stored);
-  const { self, config } = readVrrpConfig(path);
+  const { self, config } = readVrrpConfig(fs, path);
   writeFileSync(cachePath, text);
-  expect(readVrrpConfig(path)).toEqual({ self, config });
+  expect(readVrrpConfig(fs, path)).toEqual({ self, config });
 });
 
 it('ignores the cache after another program has replaced config.json, until the agent starts', () => {
   createStore().save(stored);
   writeFileSync(path, JSON.stringify({ ...stored, self: 'lb2' }, null, 2));
-  expect(readVrrpConfig(path).self).toBe('lb2');
+  expect(readVrrpConfig(fs, path).self).toBe('lb2');
   createStore().load();
-  expect(readVrrpConfig(path)).toMatchObject({ self: 'lb2', format: 1 });
+  expect(readVrrpConfig(fs, path)).toMatchObject({ self: 'lb2', format: 1 });
 });
 
 it('removes only the services, whatever the texts and the layout', () => {
@@ -63,5 +64,5 @@ it('removes only the services, whatever the texts and the layout', () => {
 it('rejects a file that is cut off in its services', () => {
   const text = JSON.stringify(stored);
   writeFileSync(path, text.slice(0, text.indexOf('"scheduler"')));
-  expect(() => readVrrpConfig(path)).toThrow('the file is not valid JSON');
+  expect(() => readVrrpConfig(fs, path)).toThrow('the file is not valid JSON');
 });

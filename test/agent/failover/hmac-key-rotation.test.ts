@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -10,6 +10,7 @@ import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts'
 import type { InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { InstanceConfig } from '../../../src/model/config/vrrp-instance.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { address, configuration, instance } from '../vrrp/protocol/config-fixtures.ts';
 
 const key = (number: number): string => `${number} hex:${'0a'.repeat(32)}`;
@@ -34,6 +35,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const paths = () => ({ hmacState: join(folder, 'hmac.json'), lastGood: join(folder, 'last-good.json') });
 const createRotation = (): KeyRotator =>
   new KeyRotator({
+    ...createRuntime(),
     paths: paths(),
     clock,
     journal: new Journal(
@@ -50,7 +52,7 @@ const config = (generation: number, vrrpInstance: InstanceConfig): StoredConfig 
   self: 'a',
   config: configuration([vrrpInstance]),
 });
-const onDisk = () => readHmacState(paths())?.['public'];
+const onDisk = () => readHmacState(fs, paths())?.['public'];
 const keyId = (): number | null | undefined => {
   const state = onDisk();
   return state === undefined ? undefined : (getSigningKey(state)?.id ?? null);
@@ -196,6 +198,6 @@ describe('hmac.json', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));
     rotation.configure({ ...config(2, signed(1)), config: configuration([]) });
-    expect(readHmacState(paths())).toEqual({});
+    expect(readHmacState(fs, paths())).toEqual({});
   });
 });

@@ -18,7 +18,7 @@ async function findEnd({ own, packetsUntil = 0, relayUntil = Infinity, top = '' 
   const { config } = storedConfig(webTopology({ ports: [80], top }));
   let second = 0;
   const lameDuck = new LameDuck('public', {
-    now: () => second * 1000,
+    clock: { now: () => second * 1000 },
     listConnections: async () => own(second)?.concat(entry(1_000 + second, { isSynced: true })) ?? null,
     hasRelayEnded: () => second >= relayUntil,
   });

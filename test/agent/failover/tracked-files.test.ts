@@ -1,6 +1,7 @@
 /**
  * Uses real files and a fake clock. A change that is detected without advancing the clock must have come from inotify.
  */
+
 import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { TrackedFiles } from '../../../src/agent/failover/tracked-files.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 let folder: string;
 let clock: FakeClock;
@@ -24,7 +26,7 @@ beforeEach(() => {
     (line) => lines.push(line),
     () => 0,
   );
-  files = new TrackedFiles({ clock, journal, onChange });
+  files = new TrackedFiles(createRuntime({ clock, journal, onChange }));
 });
 afterEach(() => {
   files.stop();

@@ -1,4 +1,5 @@
 /** Tracks real processes through /proc. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
@@ -7,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { TrackedProcesses } from '../../../src/agent/failover/tracked-processes.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
+import * as processTable from '../../../src/agent/kernel/process-table.ts';
 
 /** The kernel takes the name of a process from the link. */
 const NAME = `t) (${process.pid}`;
@@ -31,7 +33,7 @@ async function kill(child: ChildProcess): Promise<void> {
 function track(...trackers) {
   const messages: string[] = [];
   const journal = { log: (_level, _code, message) => void messages.push(message) };
-  const tracked = new TrackedProcesses({ clock: systemClock, journal, onChange: () => {} });
+  const tracked = new TrackedProcesses({ clock: systemClock, journal, processTable, onChange: () => {} });
   onTestFinished(() => tracked.stop());
   const defaults = { name: NAME, quorum: 1, delayMs: 0, forkDelayMs: 0, weight: 0, reverse: false };
   tracked.configure(trackers.map((settings) => ({ ...defaults, ...settings })));

@@ -1,3 +1,4 @@
+import { createConnection } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { VrrpClient } from '../../../src/agent/failover/vrrp-client.ts';
 import { AgentFixture } from '../agent-fixture.ts';
@@ -8,7 +9,7 @@ it("does not take the supervisor's own delay for silence of the VRRP process", a
   const vrrp = await fixture.startVrrp();
   const changes = [];
   const client = new VrrpClient({
-    path: fixture.vrrpSocket,
+    connectVrrp: () => createConnection(fixture.vrrpSocket),
     clock,
     getInitialMessages: () => [],
     onAlive: (isAlive) => changes.push(isAlive),

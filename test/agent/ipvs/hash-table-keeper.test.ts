@@ -1,4 +1,5 @@
 /** The mh tables of announced VIPs must not depend on a director's history. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import fc from 'fast-check';
@@ -8,6 +9,7 @@ import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.t
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const root = mkdtempSync(`${tmpdir()}/lvs-hash-`);
@@ -64,7 +66,9 @@ function createDirector() {
   const run = (work) => work();
   /** Each call stands for a new process of the agent. */
   const converge = async (hosts) => {
-    const hashTables = new HashTableKeeper({ ipvs, journal, path: `${folder}/hash.json`, keepingConnections: run });
+    const hashTables = new HashTableKeeper(
+      createRuntime({ ipvs, journal, path: `${folder}/hash.json`, keepingConnections: run }),
+    );
     const options = { ipvs, journal, hashTables, wall: () => 0, ownershipPath: `${folder}/table.json` };
     const hooks = {
       withdrawn: () => new Set(),
@@ -72,7 +76,7 @@ function createDirector() {
       withConnectionExpiry: run,
       setRescheduling() {},
     };
-    const [table, desired] = [new TableReconciler({ ...options, ...hooks }), buildDesired(hosts)];
+    const [table, desired] = [new TableReconciler(createRuntime({ ...options, ...hooks })), buildDesired(hosts)];
     // A removed realserver first gets weight 0.
     for (const _ of [1, 2]) expect((await table.reconcile(desired, null)).errors).toEqual([]);
     return hashTables.createDigester(desired, table.view.entries)(['http']);

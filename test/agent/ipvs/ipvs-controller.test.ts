@@ -9,6 +9,7 @@ import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvs-balancing-'));
@@ -20,25 +21,27 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
     () => {},
     () => clock.wall(),
   );
-  return new IpvsController({
-    clock,
-    ipvs: new FakeIpvs(),
-    journal,
-    firewall,
-    random: () => 0.5,
-    createProbe: () => () => new Promise(() => {}),
-    overrides: new OverrideStore({ folder, journal, wall: () => clock.wall() }),
-    ownershipPath: join(folder, 'ownership.json'),
-    leasesPath: join(folder, 'probe-paths.json'),
-    policy: { getNotifiedQuorum: () => 'unknown', onEvent: () => {}, onEvaluated: () => {} },
-    localDelivery: { configure: async () => {}, stop: () => {}, services: [], rules: [] },
-    relays: { services: () => [], markings: () => [] },
-    withConnectionExpiry: (work) => work(),
-    setRescheduling: () => {},
-    onHealthChange: () => {},
-    onReconciled: () => {},
-    ...more,
-  });
+  return new IpvsController(
+    createRuntime({
+      clock,
+      ipvs: new FakeIpvs(),
+      journal,
+      firewall,
+      random: () => 0.5,
+      createProbe: () => () => new Promise(() => {}),
+      overrides: new OverrideStore(createRuntime({ folder, journal, wall: () => clock.wall() })),
+      ownershipPath: join(folder, 'ownership.json'),
+      leasesPath: join(folder, 'probe-paths.json'),
+      policy: { getNotifiedQuorum: () => 'unknown', onEvent: () => {}, onEvaluated: () => {} },
+      localDelivery: { configure: async () => {}, stop: () => {}, services: [], rules: [] },
+      relays: { services: () => [], markings: () => [] },
+      withConnectionExpiry: (work) => work(),
+      setRescheduling: () => {},
+      onHealthChange: () => {},
+      onReconciled: () => {},
+      ...more,
+    }),
+  );
 }
 
 it('repairs and logs an external change to the table within one second', async () => {

@@ -1,4 +1,5 @@
 /** Tests the agent on a director that is also a realserver, with a fake kernel and a fake VRRP process. */
+
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { LocalDelivery } from '../../../src/agent/ipvs/local-delivery.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
@@ -7,6 +8,7 @@ import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor
 import { AgentFixture, type FakeVrrp } from '../agent-fixture.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const MARK = 0x4c00_0000;
@@ -100,6 +102,7 @@ it('rejects the configuration if the rules cannot be installed', async () => {
 it('goes on delivering after the host has left the service, until the other directors have drained it', async () => {
   const clock = new FakeClock();
   const delivery = new LocalDelivery({
+    ...createRuntime(),
     clock,
     journal: new Journal(() => {}, Date.now),
     runtimeFolder: agent.folder,

@@ -4,6 +4,7 @@ import { SysctlMonitor } from '../../../src/agent/ipvs/sysctl-monitor.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { renderSysctlFile } from '../../../src/controller/host/desired/sysctl-file.ts';
 import { AgentFixture } from '../agent-fixture.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const SAVED = {
@@ -27,7 +28,7 @@ function createMonitor(path = agent.sysctlFile) {
   let nowMs = 0;
   const journal = new Journal((line) => lines.push(line), Date.now);
   const monitor = new SysctlMonitor(
-    { sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } },
+    createRuntime({ sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } }),
     (name) => agent.sysctls.read(name),
   );
   const checkLater = () => {

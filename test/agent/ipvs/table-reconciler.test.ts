@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 const ID = { kind: 'address', protocol: 'tcp', address: '10.77.1.100', port: 80 };
 const KEY = 'tcp 10.77.1.100:80';
@@ -61,21 +62,23 @@ async function start(table = buildTable()) {
   const time = { wall: 0 };
   const codes: string[] = [];
   const journal = new Journal((line) => codes.push(/code=ipvs\.(\w+)/.exec(line)?.[1]), Date.now);
-  const reconciler = new TableReconciler({
-    ipvs,
-    journal,
-    wall: () => time.wall,
-    ownershipPath: `${folder}/table.json`,
-    withdrawn: () => new Set(),
-    isInternal: () => false,
-    setRescheduling: () => {},
-    withConnectionExpiry: (work) => {
-      ipvs.isExpiryOn = true;
-      return work().finally(() => {
-        ipvs.isExpiryOn = false;
-      });
-    },
-  });
+  const reconciler = new TableReconciler(
+    createRuntime({
+      ipvs,
+      journal,
+      wall: () => time.wall,
+      ownershipPath: `${folder}/table.json`,
+      withdrawn: () => new Set(),
+      isInternal: () => false,
+      setRescheduling: () => {},
+      withConnectionExpiry: (work) => {
+        ipvs.isExpiryOn = true;
+        return work().finally(() => {
+          ipvs.isExpiryOn = false;
+        });
+      },
+    }),
+  );
   await reconciler.adopt(true);
   await reconciler.reconcile(table, 'start');
   for (const host of [21, 22]) ipvs.setCounters(KEY, `10.77.1.${host}:80`, { active: 3 });

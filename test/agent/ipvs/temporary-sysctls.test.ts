@@ -3,16 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
+import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 let folder: string;
 let sysctls: FakeSysctls;
 let lines: string[];
 const open = (): TemporarySysctls =>
   new TemporarySysctls(
+    createRuntime({ journal: new Journal((line) => lines.push(line), Date.now) }),
     sysctls,
-    new Journal((line) => lines.push(line), Date.now),
     join(folder, 'sysctls.json'),
     () => undefined,
   );
@@ -65,7 +67,7 @@ it("does not set a previous process's value again after another program has rese
 });
 
 it('keeps reporting a sysctl for a short time after restoring it', () => {
-  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  const now = vi.spyOn(systemClock, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const temporary = open();
   temporary.acquire({ 'net.a': '1' })();

@@ -1,11 +1,14 @@
 /** Notify commands across restarts of the agent and reboots of the director. */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { createChannels } from '../../../src/agent/notify/alerts/create-channels.ts';
 import { NotificationDispatcher } from '../../../src/agent/notify/dispatcher.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const TOPOLOGY = `cluster: shop
@@ -34,10 +37,12 @@ it('runs the command for an unchanged state again after a reboot, but not after 
       () => 0,
     );
     const dispatcher = new NotificationDispatcher({
+      ...createRuntime(),
       clock,
       random: () => 0,
       journal,
       runProgram,
+      createChannels,
       prober: {},
       stateFolder,
       runtimeFolder,

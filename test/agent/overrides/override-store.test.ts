@@ -1,4 +1,5 @@
 /** Tests the storage of overrides and tombstones, including a crash between the two writes. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 let folder: string;
 let nowMs = 1_000_000;
@@ -17,14 +19,16 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const store = () =>
-  new OverrideStore({
-    folder,
-    journal: new Journal(
-      (line) => lines.push(line),
-      () => nowMs,
-    ),
-    wall: () => nowMs,
-  });
+  new OverrideStore(
+    createRuntime({
+      folder,
+      journal: new Journal(
+        (line) => lines.push(line),
+        () => nowMs,
+      ),
+      wall: () => nowMs,
+    }),
+  );
 const drain = (change: Partial<Override> = {}): Override => ({
   realserver: 'web1',
   service: null,

@@ -1,4 +1,5 @@
 /** Tests that drains and weight overrides follow a rename, on disk and between directors with different names. */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { buildNameTable, updateNameTable } from '../../../src/model/config/renames.ts';
 import { Directors } from '../peer-sync/directors-fixture.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const TOPOLOGY = webTopology({ ports: [1, 2] });
@@ -51,7 +53,7 @@ describe('one director', () => {
     rmSync(folder, { recursive: true });
   });
 
-  const open = () => new OverrideStore({ folder, journal: new Journal(() => {}, wall), wall });
+  const open = () => new OverrideStore(createRuntime({ folder, journal: new Journal(() => {}, wall), wall }));
   const list = ({ all }: OverrideStore) => all.map((entry) => `${entry.realserver} ${entry.service} ${entry.weight}`);
   const shared = { owner: 'ann', reason: null, since: 5, until: null };
   const OVERRIDES = [

@@ -1,4 +1,5 @@
 /** Simulates the directors of a cluster running peer sync, with a shared fake clock and a fake network. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeClosedConnections } from '../kernel/fakes/fake-closed-connections.ts';
 import { FakeDatagrams } from '../kernel/fakes/fake-datagrams.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 export const ADDRESSES: Readonly<Record<string, string>> = { lb1: '10.77.1.11', lb2: '10.77.1.12' };
@@ -69,17 +71,20 @@ export class Director {
     const wall = () => clock.wall() + wallMs;
     this.#wall = wall;
     const journal = new Journal((line) => this.lines.push(line), wall);
-    this.store = new OverrideStore({ folder, journal, wall });
+    this.store = new OverrideStore(createRuntime({ folder, journal, wall }));
     const ownClock: Clock = { now: () => clock.now(), wall, setTimer: (atMs, fn) => clock.setTimer(atMs, fn) };
-    this.blocks = new BlockManager({
-      clock: ownClock,
-      journal,
-      firewall: this.firewall,
-      closed: this.closed,
-      stateFolder: folder,
-      onChange: () => this.peerSync.broadcast(),
-    });
+    this.blocks = new BlockManager(
+      createRuntime({
+        clock: ownClock,
+        journal,
+        firewall: this.firewall,
+        closed: this.closed,
+        stateFolder: folder,
+        onChange: () => this.peerSync.broadcast(),
+      }),
+    );
     this.peerSync = new PeerSync({
+      ...createRuntime(),
       clock: ownClock,
       blocks: this.blocks,
       datagrams,

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { signDatagram, verifyDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { PeerSyncKeys } from '../../../src/agent/peer-sync/shared-keys.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 import { keyText } from './directors-fixture.ts';
 
 const [ONE, TWO, THREE] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as [
@@ -48,7 +49,7 @@ describe('the key file', () => {
 
   it('contains a key and its fingerprint', () => {
     writeFileSync(path, keyText(ONE));
-    const keys = new PeerSyncKeys(path, () => now);
+    const keys = new PeerSyncKeys(createRuntime({ wall: () => now }), path);
     expect([hex(keys.all), keys.id, keys.error]).toEqual([['01'], getFingerprint(ONE), null]);
   });
 
@@ -58,7 +59,7 @@ describe('the key file', () => {
     ['a truncated key', keyText(ONE).slice(0, -20)],
   ])('with %s gives an error and no key', (_what, text) => {
     writeFileSync(path, text);
-    const keys = new PeerSyncKeys(path, () => now);
+    const keys = new PeerSyncKeys(createRuntime({ wall: () => now }), path);
     expect([keys.all, keys.id, keys.error]).toEqual([
       [],
       null,
@@ -69,7 +70,7 @@ describe('the key file', () => {
   it('keeps the previous key valid for an hour after it is replaced, even if it was deleted first', () => {
     let wallMs = now;
     writeFileSync(path, keyText(ONE));
-    const keys = new PeerSyncKeys(path, () => wallMs);
+    const keys = new PeerSyncKeys(createRuntime({ wall: () => wallMs }), path);
     rmSync(path);
     keys.refresh();
     expect([hex(keys.all), keys.id]).toEqual([['01'], null]);
@@ -83,8 +84,8 @@ describe('the key file', () => {
   it('is supplemented by the .former file at start-up, if that is less than an hour old', () => {
     writeFileSync(path, keyText(TWO));
     writeFileSync(`${path}.former`, keyText(THREE));
-    expect(hex(new PeerSyncKeys(path, () => now).all)).toEqual(['02', '03']);
+    expect(hex(new PeerSyncKeys(createRuntime({ wall: () => now }), path).all)).toEqual(['02', '03']);
     utimesSync(`${path}.former`, now / 1000 - 3_700, now / 1000 - 3_700);
-    expect(hex(new PeerSyncKeys(path, () => now).all)).toEqual(['02']);
+    expect(hex(new PeerSyncKeys(createRuntime({ wall: () => now }), path).all)).toEqual(['02']);
   });
 });

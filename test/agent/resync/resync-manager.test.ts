@@ -1,12 +1,14 @@
 /** Tests resyncs between two directors over real TLS connections on loopback, with tables in memory. */
+
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
-import { ChannelListener, connectChannel } from '../../../src/agent/resync/channel.ts';
+import { Channel } from '../../../src/agent/resync/channel.ts';
 import { nextSchema, offerSchema, openSchema } from '../../../src/agent/resync/messages.ts';
 import { ResyncManager } from '../../../src/agent/resync/resync-manager.ts';
+import { tlsTransport } from '../../../src/agent/resync/tls-transport.ts';
 import { encodeSyncMessages } from '../../../src/agent/wire/ipvs-sync.ts';
 import { formatResync, RESYNC_LIMIT_MS } from '../../../src/model/status/resync.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
@@ -20,13 +22,13 @@ const WAIT = { timeout: 10_000, interval: 10 };
 /** lb1 is MASTER of both instances. The port is fixed, so each cluster has its own addresses. */
 function createCluster({ top = '' } = {}) {
   const subnet = `127.49.${randomInt(1, 250)}`;
-  const time = { skippedMs: 0, limits: [] };
+  const time = { skippedMs: 0, limits: new Set() };
   const clock = {
     now: () => systemClock.now() + time.skippedMs,
     wall: () => systemClock.wall() + time.skippedMs,
     setTimer: (_atMs, expire) => {
-      time.limits.push(expire);
-      return () => {};
+      time.limits.add(expire);
+      return () => time.limits.delete(expire);
     },
   };
   const createDirector = (self, address, state) => ({
@@ -52,6 +54,7 @@ function createCluster({ top = '' } = {}) {
   ])
     own.manager = new ResyncManager({
       clock,
+      resyncTransport: tlsTransport,
       connectionTable: own.table,
       journal: { log: (_level, code) => own.events.push(code) },
       peers: () => [describePeer(peer)],
@@ -243,11 +246,11 @@ describe('the channel', () => {
     const { lb1, lb2, start } = createCluster();
     start(lb1);
     await expect.poll(() => lb1.manager.isOffered, WAIT).toBe(true);
-    await expect(connectChannel(lb2.address.replace(/12$/, '13'), lb1.address, [KEY])).rejects.toThrow();
+    await expect(tlsTransport.connect(lb2.address.replace(/12$/, '13'), lb1.address, [KEY])).rejects.toThrow();
     const plain = connect({ host: lb1.address, port: 8112, localAddress: lb2.address }).on('error', () => {});
     plain.write('{"type":"open","hasStarted":true}\n');
     expect(Buffer.concat(await plain.toArray().catch(() => [])).toString()).not.toContain('offer');
-    const channel = await connectChannel(lb2.address, lb1.address, [KEY]);
+    const channel = new Channel(systemClock, await tlsTransport.connect(lb2.address, lb1.address, [KEY]));
     channel.send({ type: 'open', hasStarted: true });
     expect(await channel.receive(offerSchema)).toMatchObject({ entries: 'current' });
     channel.close();
@@ -264,8 +267,8 @@ describe('the channel', () => {
       await channel.receive(nextSchema);
       channel.send(batch);
     };
-    const onChannel = (channel) => void answer(channel).catch(() => {});
-    const listener = new ChannelListener({ keys: () => [KEY], isPeer: () => true, onChannel });
+    const onStream = (stream) => void answer(new Channel(systemClock, stream)).catch(() => {});
+    const listener = tlsTransport.createListener({ keys: () => [KEY], isPeer: () => true, onStream });
     onTestFinished(() => listener.bind(undefined));
     listener.bind(lb1.address);
     lb1.offers = true;

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { EventFile } from '../../../src/agent/runtime/event-file.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-events-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function openJournal(name: string, errors: string[] = []) {
-  const file = new EventFile(join(folder, name), (message) => errors.push(message));
+  const file = new EventFile(createRuntime(), join(folder, name), (message) => errors.push(message));
   return {
     file,
     journal: new Journal(

@@ -1,5 +1,6 @@
 /** Tests that damaged state files and failing writes lose no data, with the stores that use the files. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -19,6 +20,7 @@ import { getSetAsideAlarms } from '../../../src/agent/runtime/set-aside-files.ts
 import { openClockOffsetStore } from '../../../src/agent/vrrp/process/hmac-clock-offset-store.ts';
 import { openFixtures } from '../../compatibility/released.ts';
 import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
+import { createRuntime } from '../runtime-fixture.ts';
 
 const { readFixture } = openFixtures('0.1.0');
 const wall = () => 1_000_000;
@@ -39,8 +41,9 @@ function write(name: string, content: unknown) {
   return read(name);
 }
 const codes = () => journal.since(0).map(({ code }) => code);
-const openOverrides = () => new OverrideStore({ folder, journal, wall });
-const openHolds = () => new HoldStore({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false });
+const openOverrides = () => new OverrideStore(createRuntime({ folder, journal, wall }));
+const openHolds = () =>
+  new HoldStore(createRuntime({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false }));
 const drain = (realserver: string) => ({
   realserver,
   service: null,
@@ -59,9 +62,9 @@ describe('an unreadable file', () => {
     expect(read('overrides.json.unreadable-1')).toBe(original);
     expect(openOverrides().all).toEqual([drain('web1')]);
     expect(codes()).toEqual(['override.read_failed']);
-    expect(getSetAsideAlarms([folder])).toEqual([expect.stringContaining('overrides.json.unreadable-1')]);
+    expect(getSetAsideAlarms(fs, [folder])).toEqual([expect.stringContaining('overrides.json.unreadable-1')]);
     rmSync(join(folder, 'overrides.json.unreadable-1'));
-    expect(getSetAsideAlarms([folder])).toEqual([]);
+    expect(getSetAsideAlarms(fs, [folder])).toEqual([]);
   });
 
   it('does not replace an earlier one', () => {
@@ -81,14 +84,14 @@ describe('an unreadable file', () => {
 
   it('is not quoted in the event, because it may contain a key', () => {
     write('config.json', '{"key": s3cret}');
-    const { error } = new ConfigStore(join(folder, 'config.json'), journal).load();
+    const { error } = new ConfigStore(createRuntime({ journal }), join(folder, 'config.json')).load();
     expect(JSON.stringify([error, journal.since(0)])).not.toContain('s3cret');
   });
 
   it('survives when last-good.json takes the place of config.json', () => {
     const lastGood = JSON.parse(write('last-good.json', readFixture('director/state/config.json')));
     const original = write('config.json', { ...lastGood, config: { ...lastGood.config, services: 'a newer shape' } });
-    const { stored, error } = new ConfigStore(join(folder, 'config.json'), journal).load();
+    const { stored, error } = new ConfigStore(createRuntime({ journal }), join(folder, 'config.json')).load();
     expect([stored, JSON.parse(read('config.json'))]).toEqual([lastGood, lastGood]);
     expect(error).toContain('config.config.services');
     expect(read('config.json.unreadable-1')).toBe(original);
@@ -97,7 +100,7 @@ describe('an unreadable file', () => {
   it('is set aside once, however often the agent starts without a usable configuration', () => {
     write('config.json', 'broken');
     for (const _start of [1, 2])
-      expect(new ConfigStore(join(folder, 'config.json'), journal).load().error).not.toBeNull();
+      expect(new ConfigStore(createRuntime({ journal }), join(folder, 'config.json')).load().error).not.toBeNull();
     expect(readdirSync(folder).sort()).toEqual(['config.json', 'config.json.unreadable-1']);
   });
 
@@ -121,7 +124,7 @@ describe('an invalid entry', () => {
   it('does not discard the other entries of a map', () => {
     const entry = { state: 'UP', left: [] };
     const original = write('notified.json', { schema: 2, a: entry, b: { state: 'NEWER', left: [] } });
-    const store = new LastNotifiedStore(join(folder, 'notified.json'), journal);
+    const store = new LastNotifiedStore(createRuntime({ journal }), join(folder, 'notified.json'));
     expect([store.get('a'), store.get('b')]).toEqual([entry, undefined]);
     expect(read('notified.json.unreadable-1')).toBe(original);
   });
@@ -137,21 +140,21 @@ const sysctlChange = { before: '0', now: '1' };
 describe.each([
   {
     name: 'table.json',
-    open: (path) => new TableReconciler({ ownershipPath: path, journal, wall }),
+    open: (path) => new TableReconciler(createRuntime({ ownershipPath: path, journal, wall })),
     code: 'agent.state_read_failed',
     valid: { 'tcp 10.77.1.100:80': managed },
     mixed: { schema: 2, 'tcp 10.77.1.100:80': managed, 'tcp 10.77.1.101:80': { ...managed, drain: 'soon' } },
   },
   {
     name: 'relays.json',
-    open: () => new HandOverManager({ folder, journal, wall }),
+    open: () => new HandOverManager(createRuntime({ folder, journal, wall })),
     code: 'agent.state_read_failed',
     valid: [relay],
     mixed: [{ ...relay, instance: 'inside', to: 'nowhere' }, relay],
   },
   {
     name: 'probe-paths.json',
-    open: (path) => new ProbePaths({ leasesPath: path, journal, wall }),
+    open: (path) => new ProbePaths(createRuntime({ leasesPath: path, journal, wall })),
     code: 'check.leases_read_failed',
     valid: { marks: { good: lease }, ports: { good: { path: lease } } },
     mixed: {
@@ -168,14 +171,15 @@ describe.each([
   },
   {
     name: 'hmac.json',
-    open: (path) => new KeyRotator({ paths: { hmacState: path, lastGood: join(folder, 'last-good.json') }, journal }),
+    open: (path) =>
+      new KeyRotator(createRuntime({ paths: { hmacState: path, lastGood: join(folder, 'last-good.json') }, journal })),
     code: 'vrrp.hmac_read_failed',
     valid: { public: rotation },
     mixed: { inside: { ...rotation, former: 'none' }, public: rotation },
   },
   {
     name: 'sysctls.json',
-    open: (path) => new TemporarySysctls(new FakeSysctls(), journal, path, () => undefined),
+    open: (path) => new TemporarySysctls(createRuntime({ journal }), new FakeSysctls(), path, () => undefined),
     code: 'agent.state_read_failed',
     valid: { 'net.a': sysctlChange },
     mixed: { 'net.a': sysctlChange, 'net.b': { before: 0, now: '1' } },
@@ -202,7 +206,10 @@ describe('an unknown field', () => {
     write('removals.json', [{ realserver: 'web2', service: null, since: 900_000, ticket: 8 }]);
     openOverrides().add([drain('web3')]);
     write('notified.json', { a: { state: 'UP', left: [], ticket: 9 } });
-    new LastNotifiedStore(join(folder, 'notified.json'), journal).set('a', { state: 'DOWN', left: [] });
+    new LastNotifiedStore(createRuntime({ journal }), join(folder, 'notified.json')).set('a', {
+      state: 'DOWN',
+      left: [],
+    });
     expect(JSON.parse(read('overrides.json'))).toContainEqual({ ...drain('web1'), ticket: 7 });
     expect(JSON.parse(read('removals.json'))).toMatchObject([{ ticket: 8 }]);
     expect(JSON.parse(read('notified.json'))).toEqual({ a: { state: 'DOWN', left: [], ticket: 9 } });

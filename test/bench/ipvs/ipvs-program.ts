@@ -3,6 +3,7 @@
  * the agent's code and with ipvsadm, times reconciliation of an unchanged table, then measures the director's two
  * processes. Prints one RESULT line.
  */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import type { DesiredService } from '../../../src/agent/ipvs/table/desired-table.ts';
 import type { TableReconciler as Reconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { collectWithoutHelpers } from '../../../src/agent/runtime/v8-tuning.ts';
+import { createRuntime } from '../../agent/runtime-fixture.ts';
 import {
   getDirectorFiles,
   readTreeUsage,
@@ -28,7 +30,6 @@ const { buildDesiredTable } = await import(getSubjectPath('src/agent/ipvs/table/
 const { TableReconciler } = await import(getSubjectPath('src/agent/ipvs/table-reconciler.ts'));
 const { openIpvs } = await import(getSubjectPath('src/agent/kernel/netlink-ipvs.ts'));
 const { loadRawio } = await import(getSubjectPath('src/agent/kernel/rawio.ts'));
-const { Journal } = await import(getSubjectPath('src/agent/runtime/journal.ts'));
 
 const [rounds = 1, services = 1, realservers = 1, big = 1, seconds = 1] = process.argv.slice(2).map(Number);
 /** Reconciliations of the unchanged table per round. A single one is shorter than a kernel tick. */
@@ -68,8 +69,9 @@ function buildDesiredServices({ config }: StoredConfig): DesiredService[] {
 /** Creates a reconciler like the agent's, with its own ownership file. */
 function createReconciler(name: string): Reconciler {
   return new TableReconciler({
+    ...createRuntime(),
     ipvs,
-    journal: new Journal(() => {}, Date.now),
+    // Releases up to 0.17.0 take this in place of a clock.
     wall: Date.now,
     ownershipPath: join(folder, `${name}.json`),
     withdrawn: () => new Set(),

@@ -2,6 +2,7 @@
  * Runs the agent's block manager on the real firewall of the director in firewalled-director.ts, and prints which
  * requests get no answer after each step. With the argument `client`, it sends those requests instead.
  */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -17,6 +18,7 @@ import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
 import { parseClientNetwork } from '../../../src/model/config/client-network.ts';
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
+import { createRuntime } from '../../agent/runtime-fixture.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 import { printResult, waitUntil } from '../kernel/namespace.ts';
 
@@ -127,14 +129,16 @@ async function runDirector(reloadScript: string): Promise<void> {
   const journal = new Journal(() => {}, Date.now);
   const stateFolder = mkdtempSync('/run/blocks-');
   const start = async () => {
-    const started = new BlockManager({
-      clock: systemClock,
-      journal,
-      firewall: openFirewall(),
-      closed: new FakeClosedConnections(),
-      stateFolder,
-      onChange: () => {},
-    });
+    const started = new BlockManager(
+      createRuntime({
+        clock: systemClock,
+        journal,
+        firewall: openFirewall(),
+        closed: new FakeClosedConnections(),
+        stateFolder,
+        onChange: () => {},
+      }),
+    );
     await started.configure(storedConfig(TOPOLOGY));
     return started;
   };

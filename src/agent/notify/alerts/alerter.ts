@@ -3,10 +3,11 @@
  * each instance and sync group is stored on disk. A change that happens while the agent is down therefore raises an
  * alert after the restart.
  */
-import { randomUUID } from 'node:crypto';
+
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { AlertTestReport, AlertTestResult } from '../../../model/status/alert-test.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import type { LastNotifiedStore } from '../last-notified-store.ts';
 import type { NotificationOrigin } from '../scripts/notify-command.ts';
@@ -22,11 +23,10 @@ import { Delivery, type DeliveryOptions } from './alert-delivery.ts';
 import { type Channel, type ChannelName, type Receipt, RefusalError } from './channel.ts';
 import { GONE } from './formats/pagerduty.ts';
 import { getHealthStatus, type HealthChange, type HealthSnapshot } from './health-changes.ts';
-import { createMailChannel } from './mail-channel.ts';
 import type { Incident, OpenIncidents } from './open-incidents.ts';
-import { createWebhookChannel } from './webhook-channel.ts';
 
-export interface AlerterOptions extends DeliveryOptions {
+export interface AlerterOptions extends DeliveryOptions, Pick<Runtime, 'createUuid'> {
+  readonly createChannels: (alerts: AlertsConfig, director: string) => Channel[];
   readonly lastNotified: LastNotifiedStore;
   readonly incidents: OpenIncidents;
 }
@@ -73,7 +73,8 @@ export class Alerter {
     this.#isReady = false;
     this.#format = alerts.webhook?.format ?? 'json';
     const previous = this.#deliveries;
-    this.#deliveries = createChannels(alerts, origin.director).map((channel) => new Delivery(channel, this.#options));
+    const channels = this.#options.createChannels(alerts, origin.director);
+    this.#deliveries = channels.map((channel) => new Delivery(channel, this.#options));
     for (const name of ['mail', 'webhook'] as const) {
       if (this.#channelNames.includes(name)) continue;
       this.#options.spool.abandon(name);
@@ -141,16 +142,18 @@ export class Alerter {
 
   /** Sends a test alert through every channel, and returns the answers. */
   async test(): Promise<AlertTestReport> {
-    const signal = AbortSignal.timeout(TEST_TIMEOUT_MS);
+    const { clock } = this.#options;
+    const timeout = new AbortController();
+    const cancel = clock.setTimer(clock.now() + TEST_TIMEOUT_MS, () => timeout.abort());
     const results = this.#deliveries.map(async (delivery): Promise<AlertTestResult> => {
       const { name: channel, target } = delivery.channel;
-      const { answer, isComplete } = await this.#sendTest(delivery, signal).catch((error: Error) => ({
-        answer: signal.aborted ? `no answer within ${TEST_TIMEOUT_MS / 1000} s` : error.message,
+      const { answer, isComplete } = await this.#sendTest(delivery, timeout.signal).catch((error: Error) => ({
+        answer: timeout.signal.aborted ? `no answer within ${TEST_TIMEOUT_MS / 1000} s` : error.message,
         isComplete: false,
       }));
       return { channel, format: channel === 'webhook' ? this.#format : null, target, accepted: isComplete, answer };
     });
-    return { channels: await Promise.all(results) };
+    return { channels: await Promise.all(results).finally(cancel) };
   }
 
   async stop(isPermanent: boolean): Promise<void> {
@@ -164,8 +167,8 @@ export class Alerter {
   }
 
   async #sendTest(delivery: Delivery, signal: AbortSignal): Promise<Receipt> {
-    const { clock, incidents } = this.#options;
-    const send = (event: AlertEvent) => delivery.sendNow(buildAlert(event, this.#origin, randomUUID()), signal);
+    const { clock, createUuid, incidents } = this.#options;
+    const send = (event: AlertEvent) => delivery.sendNow(buildAlert(event, this.#origin, createUuid()), signal);
     const opening = buildTestEvent(clock.wall());
     if (delivery.channel.name !== 'webhook' || !this.#hasIncidents) return send(opening);
     const closing = { ...opening, to: GONE };
@@ -208,7 +211,7 @@ export class Alerter {
 
   async #enqueue(event: AlertEvent, channels = this.#listChannelsFor(event)): Promise<void> {
     if (channels.length === 0) return;
-    const written = this.#options.spool.add(buildAlert(event, this.#origin, randomUUID()), channels);
+    const written = this.#options.spool.add(buildAlert(event, this.#origin, this.#options.createUuid()), channels);
     if (this.#hasIncidents && channels.includes('webhook')) this.#options.incidents.record(event);
     this.#wake();
     await written;
@@ -223,11 +226,4 @@ export class Alerter {
   #wake(): void {
     if (this.#isReady) for (const delivery of this.#deliveries) delivery.wake();
   }
-}
-
-function createChannels({ smtp, webhook }: AlertsConfig, director: string): Channel[] {
-  return [
-    ...(smtp === null ? [] : [createMailChannel(smtp, director)]),
-    ...(webhook === null ? [] : [createWebhookChannel(webhook)]),
-  ];
 }

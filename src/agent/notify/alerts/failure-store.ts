@@ -2,9 +2,10 @@
  * Remembers the last failure of each alert channel until the channel works again. The failure is on disk, because a
  * rejected alert leaves nothing in the queue that would bring the alarm back after a restart.
  */
+
 import * as z from 'zod/mini';
 import { dictionary, type Infer, timeSchema } from '../../../model/config/field-schemas.ts';
-import type { Journal } from '../../runtime/journal.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 import { StateFile } from '../../runtime/state-file.ts';
 import type { ChannelName } from './channel.ts';
 
@@ -23,10 +24,9 @@ export class FailureStore {
   readonly #file: StateFile<Failures>;
   #failures: Failures;
 
-  constructor(path: string, journal: Journal) {
-    this.#file = new StateFile<Failures>({
+  constructor(runtime: Runtime, path: string) {
+    this.#file = new StateFile<Failures>(runtime, {
       path,
-      journal,
       name: 'failures',
       schema: dictionary(failureSchema),
       entryDepth: 1,

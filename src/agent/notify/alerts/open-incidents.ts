@@ -2,9 +2,10 @@
  * Remembers what this director has opened a PagerDuty incident for. Some problems end without a state change: the
  * realserver is removed from the topology, or recovers while the agent is stopped. Their incidents must be resolved too.
  */
+
 import * as z from 'zod/mini';
 import type { Infer } from '../../../model/config/field-schemas.ts';
-import type { Journal } from '../../runtime/journal.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 import { StateFile } from '../../runtime/state-file.ts';
 import type { AlertEvent } from './alert-builder.ts';
 import { opensIncident } from './formats/pagerduty.ts';
@@ -23,10 +24,9 @@ export class OpenIncidents {
   readonly #incidents: Map<string, Incident>;
   #isDirty = false;
 
-  constructor(path: string, journal: Journal) {
-    this.#file = new StateFile<readonly Incident[]>({
+  constructor(runtime: Runtime, path: string) {
+    this.#file = new StateFile<readonly Incident[]>(runtime, {
       path,
-      journal,
       name: 'incidents',
       schema: z.array(incidentSchema),
       entryDepth: 1,

@@ -3,16 +3,14 @@
  * in size and age. Files are written asynchronously, so that a burst of alerts does not block the agent.
  */
 
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { timeSchema } from '../../../model/config/field-schemas.ts';
 import { createSemaphore } from '../../../model/semaphore.ts';
 import type { Alert } from '../../../model/status/alert.ts';
-import type { Journal } from '../../runtime/journal.ts';
 import { readJson, writeJsonAsync } from '../../runtime/json-file.ts';
 import { validate } from '../../runtime/json-validator.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 import { setAside } from '../../runtime/set-aside-files.ts';
 import { formatAlertCount } from './alert-builder.ts';
 import type { ChannelName } from './channel.ts';
@@ -52,11 +50,8 @@ const spoolEntrySchema = z.object({
   since: timeSchema,
 });
 
-export interface SpoolOptions {
+export interface SpoolOptions extends Runtime {
   readonly folder: string;
-  readonly journal: Journal;
-  /** Returns the current wall-clock time in epoch ms. */
-  readonly wall: () => number;
 }
 
 export class Spool {
@@ -91,7 +86,7 @@ export class Spool {
   add(alert: Alert, pending: readonly ChannelName[]): Promise<void> {
     this.#sequence++;
     const file = `${String(this.#sequence).padStart(12, '0')}-${alert.id}.json`;
-    const entry = { file, alert, pending, since: this.#options.wall() };
+    const entry = { file, alert, pending, since: this.#options.clock.wall() };
     this.#entries = [...this.#entries, entry];
     const surplus = this.#entries.slice(0, Math.max(0, this.#entries.length - MAX_ALERTS));
     if (surplus.length > 0) this.#drop(surplus, `the queue is full (limit ${MAX_ALERTS})`);
@@ -115,7 +110,7 @@ export class Spool {
   }
 
   expire(): void {
-    const oldest = this.#options.wall() - MAX_AGE_MS;
+    const oldest = this.#options.clock.wall() - MAX_AGE_MS;
     const old = this.#entries.filter(({ since }) => since < oldest);
     if (old.length > 0) this.#drop(old, 'not delivered within three days');
   }
@@ -145,11 +140,13 @@ export class Spool {
   }
 
   #write({ file, ...stored }: SpoolEntry): Promise<void> {
-    return this.#runFileOperation(() => writeJsonAsync(join(this.#options.folder, file), stored));
+    return this.#runFileOperation(() => writeJsonAsync(this.#options.fs, join(this.#options.folder, file), stored));
   }
 
   #remove({ file }: SpoolEntry): Promise<void> {
-    return this.#runFileOperation(() => rm(join(this.#options.folder, file), { force: true }));
+    return this.#runFileOperation(() =>
+      this.#options.fs.promises.rm(join(this.#options.folder, file), { force: true }),
+    );
   }
 
   /**
@@ -171,8 +168,9 @@ export class Spool {
   #load(): SpoolEntry[] {
     const { folder, journal } = this.#options;
     try {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      return readdirSync(folder)
+      this.#options.fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+      return this.#options.fs
+        .readdirSync(folder)
         .sort()
         .flatMap((file) => this.#read(file));
     } catch (error) {
@@ -190,7 +188,7 @@ export class Spool {
     const path = join(this.#options.folder, file);
     try {
       if (!/^\d+-[\w-]+\.json$/.test(file)) throw new Error('unexpected file name');
-      return [{ ...validate(spoolEntrySchema, readJson(path), 'alert'), file }];
+      return [{ ...validate(spoolEntrySchema, readJson(this.#options.fs, path), 'alert'), file }];
     } catch (error) {
       const message = `${path} is not a valid alert and is not sent: ${(error as Error).message}`;
       this.#options.journal.log('error', 'alert.spool_file_invalid', `${message}; ${this.#setAside(file)}`, { path });
@@ -205,8 +203,8 @@ export class Spool {
   #setAside(file: string): string {
     const { folder } = this.#options;
     try {
-      const copy = setAside(join(folder, file), `${folder}-${file}`);
-      rmSync(join(folder, file), { force: true });
+      const copy = setAside(this.#options.fs, join(folder, file), `${folder}-${file}`);
+      this.#options.fs.rmSync(join(folder, file), { force: true });
       return `the file is kept as ${copy}`;
     } catch (error) {
       return `it cannot be set aside (${(error as Error).message})`;

@@ -3,6 +3,7 @@
  * commands for one quorum or realserver run in order, and once per state change. The last notified states are forgotten
  * at a reboot. The commands then run again, because a reboot also undoes their effects.
  */
+
 import { join } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -11,7 +12,7 @@ import type { Quorum } from '../../checks/health/quorum.ts';
 import { describeQuorum } from '../../checks/health/service-events.ts';
 import { isKeptByFailOpen, type ServiceHealth, type ServiceMember } from '../../checks/health/service-health.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import type { Journal } from '../../runtime/journal.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
 import type { RunProgram } from '../../runtime/script-runner.ts';
 import { type NotifiedState, toSubjectKey } from '../instances-and-sync-groups.ts';
 import { LastNotifiedStore } from '../last-notified-store.ts';
@@ -24,9 +25,7 @@ const MAX_CONCURRENT_COMMANDS = 8;
 /** How long to delay saving the notified states, so that all changes within this time are saved in one write. */
 const WRITE_DELAY_MS = 100;
 
-export interface ServiceNotifierOptions {
-  readonly clock: Clock;
-  readonly journal: Journal;
+export interface ServiceNotifierOptions extends Runtime {
   readonly runProgram: RunProgram;
   /** Folder of state that is valid until reboot. */
   readonly runtimeFolder: string;
@@ -38,11 +37,12 @@ export class ServiceNotifier {
   readonly #notifier: Notifier;
   #subjects: ReadonlyMap<string, ServiceSubject> = new Map();
 
-  constructor({ clock, journal, runProgram, runtimeFolder }: ServiceNotifierOptions) {
+  constructor(options: ServiceNotifierOptions) {
+    const { clock, journal, runProgram, runtimeFolder } = options;
     this.#clock = clock;
     this.#lastNotified = new LastNotifiedStore(
+      options,
       join(runtimeFolder, 'services-notified.json'),
-      journal,
       (write) => void clock.setTimer(clock.now() + WRITE_DELAY_MS, write),
     );
     const semaphore = createSemaphore(MAX_CONCURRENT_COMMANDS);

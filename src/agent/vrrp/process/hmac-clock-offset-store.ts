@@ -5,7 +5,7 @@
  * valid for one boot only.
  */
 
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs';
 import * as z from 'zod/mini';
 import { decimal, dictionary } from '../../../model/config/field-schemas.ts';
 import { setAside } from '../../runtime/set-aside-files.ts';
@@ -47,7 +47,7 @@ export function openClockOffsetStore(path: string): ClockOffsetStore {
   let mustSetAside = false;
   return {
     read(nowMs) {
-      const { value, problem } = readStateFile(path, { name: 'clocks', schema: clockOffsetsSchema, entryDepth: 2 });
+      const { value, problem } = readStateFile(fs, path, { name: 'clocks', schema: clockOffsetsSchema, entryDepth: 2 });
       mustSetAside = problem !== null;
       // A time in the future comes from an earlier boot.
       return value !== undefined && value.atMs <= nowMs ? value : undefined;
@@ -58,10 +58,10 @@ export function openClockOffsetStore(path: string): ClockOffsetStore {
      */
     write(clocks) {
       try {
-        if (mustSetAside && existsSync(path)) setAside(path); // The supervisor raises the alarm about this file.
+        if (mustSetAside && fs.existsSync(path)) setAside(fs, path); // The supervisor raises the alarm about this file.
         mustSetAside = false;
-        writeFileSync(`${path}.new`, JSON.stringify(clocks), { mode: 0o600 });
-        renameSync(`${path}.new`, path);
+        fs.writeFileSync(`${path}.new`, JSON.stringify(clocks), { mode: 0o600 });
+        fs.renameSync(`${path}.new`, path);
       } catch {
         // Ignore the error. If the file is missing, the next process uses the wall clock instead of the saved offsets.
       }

@@ -1,6 +1,6 @@
 /** Assembles the VRRP process: event loop, supervisor socket, configuration file and watchdog. */
 
-import { existsSync, rmSync } from 'node:fs';
+import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
@@ -85,7 +85,7 @@ export function startVrrpProcess(
   };
   heartbeat();
   manager.ready();
-  rmSync(`${paths.socket}.reloading`, { force: true }); // Ends the reload of the unit (see agent-units.ts).
+  fs.rmSync(`${paths.socket}.reloading`, { force: true }); // Ends the reload of the unit (see agent-units.ts).
   // No STOPPING=1: the unit goes on after a reload, and systemd would kill it when the stop times out.
   return async (release) => {
     await loop.stop(release); // Reports and watchdog pings continue while the loop waits for successors.
@@ -100,7 +100,7 @@ export function startVrrpProcess(
  * command of the systemd unit creates a marker file.
  */
 export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
-  return existsSync(handover);
+  return fs.existsSync(handover);
 }
 
 /**
@@ -110,10 +110,10 @@ export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
  * since this director joined waits without a time limit.
  */
 function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
-  const holds = (readStateFile(join(dirname(config), JOINING_FILE), JOINING_FORMAT).value ?? []).map(toJoinHold);
+  const holds = (readStateFile(fs, join(dirname(config), JOINING_FILE), JOINING_FORMAT).value ?? []).map(toJoinHold);
   const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
   const reason = 'the agent to check the state of the other directors';
-  if (existsSync(join(dirname(config), 'exchange.key')))
+  if (fs.existsSync(join(dirname(config), 'exchange.key')))
     holds.push({ instance: null, reason, untilMs, endsAlone: false });
   if (holds.length > 0) loop.handleMessage({ type: 'holds', holds });
 }
@@ -124,7 +124,7 @@ function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths
  */
 function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {
   try {
-    const file = readVrrpConfig(paths.config);
+    const file = readVrrpConfig(fs, paths.config);
     if (file === undefined) {
       log('info', 'no configuration yet', { path: paths.config });
       return null;
@@ -146,7 +146,7 @@ function loadKeyRotations(
   { log }: Pick<LoopDependencies, 'log'>,
 ): void {
   try {
-    const rotations = readHmacState({ hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });
+    const rotations = readHmacState(fs, { hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });
     if (rotations !== undefined) loop.setKeyRotations(rotations);
   } catch (error) {
     log('error', 'cannot read the HMAC key rotation state; keeping the current keys', {

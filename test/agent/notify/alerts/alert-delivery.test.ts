@@ -1,4 +1,5 @@
 /** Tests the timing of alert delivery with a fake clock and a channel that accepts, rejects or hangs. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { FailureStore } from '../../../../src/agent/notify/alerts/failure-store.
 import { Spool } from '../../../../src/agent/notify/alerts/spool.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { alert } from './alert-fixture.ts';
 
 const ACCEPTED: Receipt = { answer: '250 ok', isComplete: true };
@@ -24,7 +26,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'delivery-'));
   clock = new FakeClock(0, alert('').at);
   [lines, sent, sendError] = [[], [], null];
-  spool = new Spool({ folder: join(folder, 'alerts'), journal: journal(), wall: () => clock.wall() });
+  spool = new Spool(createRuntime({ folder: join(folder, 'alerts'), journal: journal(), wall: () => clock.wall() }));
 });
 afterEach(async () => {
   await spool.flush();
@@ -49,7 +51,7 @@ function createDelivery(change: Partial<Channel> = {}): Delivery {
     },
     ...change,
   };
-  const failures = new FailureStore(join(folder, 'failures.json'), journal());
+  const failures = new FailureStore(createRuntime({ journal: journal() }), join(folder, 'failures.json'));
   return new Delivery(channel, { clock, random: () => 0, journal: journal(), spool, failures });
 }
 const nextTick = () => new Promise((resolve) => setImmediate(resolve));

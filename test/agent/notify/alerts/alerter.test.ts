@@ -1,9 +1,11 @@
 /** Tests which state changes raise an alert. Nothing is delivered; the spool shows what would be sent. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Alerter } from '../../../../src/agent/notify/alerts/alerter.ts';
+import { createChannels } from '../../../../src/agent/notify/alerts/create-channels.ts';
 import { FailureStore } from '../../../../src/agent/notify/alerts/failure-store.ts';
 import { OpenIncidents } from '../../../../src/agent/notify/alerts/open-incidents.ts';
 import { Spool } from '../../../../src/agent/notify/alerts/spool.ts';
@@ -17,6 +19,7 @@ import type { StateChange } from '../../../../src/agent/notify/state-changes.ts'
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { AlertsConfig } from '../../../../src/model/config/config.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 import { ORIGIN } from './alert-fixture.ts';
 
@@ -42,11 +45,13 @@ function createAlerter(alerts = WEBHOOK, subjects = [createSubject(true)]): Aler
     () => {},
     () => 0,
   );
-  spool = new Spool({ folder: join(folder, 'alerts'), journal, wall: () => 0 });
-  const lastNotified = new LastNotifiedStore(join(folder, 'alerted.json'), journal);
-  failures = new FailureStore(join(folder, 'failures.json'), journal);
-  const incidents = new OpenIncidents(join(folder, 'incidents.json'), journal);
-  const alerter = new Alerter({ clock, random: () => 0, journal, spool, lastNotified, failures, incidents });
+  spool = new Spool(createRuntime({ folder: join(folder, 'alerts'), journal, wall: () => 0 }));
+  const lastNotified = new LastNotifiedStore(createRuntime({ journal }), join(folder, 'alerted.json'));
+  failures = new FailureStore(createRuntime({ journal }), join(folder, 'failures.json'));
+  const incidents = new OpenIncidents(createRuntime({ journal }), join(folder, 'incidents.json'));
+  const alerter = new Alerter(
+    createRuntime({ clock, random: () => 0, journal, spool, lastNotified, failures, incidents, createChannels }),
+  );
   alerter.configure(ORIGIN, alerts, subjects);
   return alerter;
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Spool } from '../../../../src/agent/notify/alerts/spool.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { alert } from './alert-fixture.ts';
 
 let folder: string;
@@ -21,7 +22,7 @@ const journal = () =>
     (line) => lines.push(line),
     () => nowMs,
   );
-const openSpool = () => new Spool({ folder, journal: journal(), wall: () => nowMs });
+const openSpool = () => new Spool(createRuntime({ folder, journal: journal(), wall: () => nowMs }));
 const ids = (spool: Spool, channel: 'mail' | 'webhook' = 'mail') => spool.pending(channel).map(({ id }) => id);
 
 it('keeps alerts in order, in private files, until every channel has delivered them', async () => {

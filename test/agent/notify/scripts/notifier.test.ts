@@ -1,4 +1,5 @@
 /** Tests the ordering, limits and persistence of notify commands, using fake commands that the test finishes. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
 import type { NotifyConfig } from '../../../../src/model/config/vrrp-instance.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';
 
 interface Running {
@@ -68,7 +70,7 @@ function createNotifier(): Notifier {
     signal.addEventListener('abort', () => end({ problem: 'was stopped' }));
     return promise;
   };
-  const lastNotified = new LastNotifiedStore(join(folder, 'notified.json'), journal);
+  const lastNotified = new LastNotifiedStore(createRuntime({ journal }), join(folder, 'notified.json'));
   const notifier = new Notifier({ clock, journal, run, lastNotified });
   notifier.configure({ cluster: 'c', director: 'a' }, [subject]);
   return notifier;

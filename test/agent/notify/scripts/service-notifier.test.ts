@@ -1,4 +1,5 @@
 /** Tests which service commands run, in which order, and what runs again after an agent restart. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { ServiceNotifier } from '../../../../src/agent/notify/scripts/service-no
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
 const COMMANDS = `
@@ -44,7 +46,9 @@ function createNotifier(waitForExit = async () => {}): ServiceNotifier {
     await waitForExit();
     return { problem: undefined, exitCode: 0, output: '' };
   };
-  const notifier = new ServiceNotifier({ clock: new FakeClock(), journal, runProgram, runtimeFolder: folder });
+  const notifier = new ServiceNotifier(
+    createRuntime({ clock: new FakeClock(), journal, runProgram, runtimeFolder: folder }),
+  );
   notifier.configure({ cluster: 'c', director: 'lb1' }, config);
   return notifier;
 }

@@ -4,6 +4,7 @@ import { Announcer } from '../../../../src/agent/vrrp/process/garp-announcer.ts'
 import type { VirtualAddress } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
 import { FakeFrameSender } from '../../kernel/fakes/fake-frame-sender.ts';
+import { createRuntime } from '../../runtime-fixture.ts';
 import { address } from '../protocol/config-fixtures.ts';
 
 function vip(number: number, on = 'eth1'): VirtualAddress {
@@ -75,7 +76,7 @@ describe('Announcer', () => {
     return {
       clock,
       frames,
-      announcer: new Announcer({ frames, clock, log: () => undefined, beforeBatch }),
+      announcer: new Announcer(createRuntime({ frames, clock, log: () => undefined, beforeBatch })),
     };
   }
 
