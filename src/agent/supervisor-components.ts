@@ -5,7 +5,9 @@ import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { Announcer } from './bgp/announcer.ts';
 import type { AgentObservation } from './bgp/situation-reader.ts';
 import { BlockManager } from './blocks/block-manager.ts';
+import { HealthChecks } from './checks/health-checks.ts';
 import { PathProber } from './checks/path-prober.ts';
+import { createViaVipProbe } from './checks/probes/via-vip-probe.ts';
 import { ServedListeners } from './checks/served-listeners.ts';
 import { ActiveConfig } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
@@ -19,7 +21,7 @@ import { Trackers } from './failover/trackers.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
 import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
-import { IpvsController, type IpvsControllerOptions } from './ipvs/ipvs-controller.ts';
+import { IpvsController } from './ipvs/ipvs-controller.ts';
 import { LocalDelivery } from './ipvs/local-delivery.ts';
 import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
@@ -55,6 +57,7 @@ export class Components {
   readonly refusalGuard: RefusalGuard;
   readonly stepDown: AutomaticStepDown;
   readonly keyRotation: KeyRotator;
+  readonly checks: HealthChecks;
   readonly ipvsController: IpvsController;
   readonly pathProber: PathProber;
   readonly trackers: Trackers;
@@ -86,8 +89,9 @@ export class Components {
     this.localDelivery = this.#createLocalDelivery(options);
     this.#hashTables = this.#createHashTables(options);
     this.announcer = this.#createAnnouncer(options, hooks);
+    this.checks = this.#createChecks(options, overrideStore);
     this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
-    const { prober } = this.ipvsController;
+    const { prober } = this.checks;
     this.pathProber = this.#createPathProber(options);
     this.overrides = new OverrideManager({
       ...options,
@@ -129,7 +133,7 @@ export class Components {
       journal,
       send: (message) => this.vrrpClient.send(message),
       stored: () => this.activeConfig.stored,
-      getReachability: () => this.ipvsController.policies.getReachability(),
+      getReachability: () => this.checks.policies.getReachability(),
       hasTableErrors: () => this.ipvsController.view.errors.length > 0,
       findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
       reports: () => this.vrrpClient.instances,
@@ -148,7 +152,8 @@ export class Components {
   #createAnnouncer(options: SupervisorSystem, { getReconciledMs }: SupervisorHooks): Announcer {
     const { clock } = options;
     const observe = (): AgentObservation => {
-      const { prober, policies, view, sync, hasMarks } = this.ipvsController;
+      const { view, settings, hasMarks } = this.ipvsController;
+      const { prober, policies } = this.checks;
       const { peerSync } = this.holdManager;
       const reconciledMs = getReconciledMs();
       this.resync.update();
@@ -161,7 +166,7 @@ export class Components {
         hasLostQuorum: (service) => policies.hasLostQuorum(service),
         peers: peerSync.contacts,
         hasOtherDrains: (peer) => peerSync.hasDifferentLists(peer),
-        hearsSync: sync?.hears === true,
+        hearsSync: settings.sync?.hears === true,
         isResyncing: this.resync.isUnderWay === true,
       };
     };
@@ -185,7 +190,7 @@ export class Components {
       degradedVips: () => [...this.stepDown.degradedVips, ...this.announcer.degradedVips],
       announcedVips: () => this.announcer.announcedVips,
       relayedVips: () => this.handOvers.relayedVips,
-      isBusy: () => this.ipvsController.isSyncBusy,
+      isBusy: () => this.ipvsController.settings.isSyncBusy,
       getDeferrals: () => this.stepDown.deferrals,
       offersResync: () => this.resync.isOffered,
       onChange: () => {
@@ -206,7 +211,7 @@ export class Components {
       table: () => this.ipvsController.view.entries,
       readTimeouts: () => options.ipvs.timeouts(),
       canLoad: () =>
-        this.ipvsController.sync?.hears === true &&
+        this.ipvsController.settings.sync?.hears === true &&
         (this.vrrpClient.report !== undefined || this.activeConfig.stored?.config.instances.length === 0),
       onChange: () => this.restraints.update(),
     });
@@ -262,23 +267,17 @@ export class Components {
         peersAcceptLarge: this.holdManager.peerSync.areAllPeersRecent,
         isPeerBusy: this.holdManager.peerSync.isAnyPeerBusy,
       }),
-      policy: this.#buildPolicyHooks(options),
-      onHealthChange: () => {
-        this.trackers.scheduleUpdate();
-        this.notifications.scheduleHealthChanges();
-      },
+      checks: this.checks,
       onReconciled: hooks.onReconciled,
     });
   }
 
   #createPathProber(options: SupervisorSystem): PathProber {
-    const { prober, policies } = this.ipvsController;
     return new PathProber({
       ...options,
       temporarySysctls: this.temporarySysctls,
       withProbePaths: (specs, work) => this.ipvsController.withProbePaths(specs, work),
-      isDown: (service, realserver) =>
-        prober.getCombinedHealth(policies.getProbeKeys(service, realserver)).verdict === 'down',
+      isDown: (service, realserver) => this.checks.getHealth(service, realserver).verdict === 'down',
     });
   }
 
@@ -298,8 +297,20 @@ export class Components {
     });
   }
 
-  #buildPolicyHooks({ journal }: SupervisorSystem): IpvsControllerOptions['policy'] {
-    return {
+  #createChecks(options: SupervisorSystem, overrideStore: OverrideStore): HealthChecks {
+    const { journal, createProbe } = options;
+    return new HealthChecks({
+      ...options,
+      overrides: () => overrideStore.all,
+      createProbe: (spec) =>
+        spec.path === undefined
+          ? createProbe(spec)
+          : createViaVipProbe(spec, this.ipvsController.probePaths, createProbe),
+      onResult: (cause) => this.ipvsController.scheduleReconcile(cause),
+      onHealthChange: () => {
+        this.trackers.scheduleUpdate();
+        this.notifications.scheduleHealthChanges();
+      },
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
       onEvent: ({ level, code, message, service }) => journal.record(level, code, message, { service: service.name }),
       onSummary: ({ level, code, message, service }) => journal.print(level, code, message, { service: service.name }),
@@ -307,7 +318,7 @@ export class Components {
         this.servedListeners.record(service, members);
         this.notifications.services.onEvaluated(service, members, health);
       },
-    };
+    });
   }
 
   #createVrrpClient(

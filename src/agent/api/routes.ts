@@ -51,7 +51,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/config': { PUT: putConfig(false) },
   '/v1/config/restore': { PUT: putConfig(true) },
   '/v1/alerts/test': { POST: async ({ notifications }) => ({ json: await notifications.testAlerts() }) },
-  '/v1/checks/run': { POST: ({ ipvsController }) => ({ json: { started: ipvsController.prober.runNewProbes() } }) },
+  '/v1/checks/run': { POST: ({ checks }) => ({ json: { started: checks.prober.runNewProbes() } }) },
   '/v1/drain': { POST: drain },
   '/v1/undrain': { POST: undrain },
   '/v1/weight': { POST: setWeight },

@@ -32,7 +32,8 @@ export class StateCollector {
   collect(): AgentState {
     const { activeConfig, ipvsController, overrides, holdManager, handOvers, vrrpClient, trackers } = this.#components;
     const toEpochMs = this.#wallOffset.getConverter();
-    const { view, desiredServices, prober, policies } = ipvsController;
+    const { view, desiredServices } = ipvsController;
+    const { prober, policies } = this.#components.checks;
     const { peerSync } = holdManager;
     const config = activeConfig.stored?.config ?? null;
     const getState = (key: string) => prober.getState(key);
@@ -49,7 +50,7 @@ export class StateCollector {
       policies: policies.states(toEpochMs),
       neverServed: this.#components.servedListeners.neverServed,
       waiting: ipvsController.standbyServices,
-      sync: ipvsController.sync,
+      sync: ipvsController.settings.sync,
       overrides: overrides.all,
       overridesWriteError: overrides.writeProblem,
       holds: holdManager.holds,
@@ -61,7 +62,7 @@ export class StateCollector {
       alarms: [
         ...this.#collectAlarms(),
         ...view.errors,
-        ...this.#components.ipvsController.probePathProblems,
+        ...ipvsController.probePaths.problems,
         ...this.#components.notifications.problems,
       ],
       metadata: this.#collectMetadata(),
@@ -85,7 +86,7 @@ export class StateCollector {
     return [
       ...this.#components.sysctlMonitor.alarms,
       ...this.#components.blocks.alarms,
-      ...this.#components.ipvsController.alarms,
+      ...this.#components.ipvsController.settings.alarms,
       ...journal.alarms,
       ...getSetAsideAlarms(fs, [stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),

@@ -1,33 +1,23 @@
-/**
- * Runs the health checks and computes the desired IPVS table from their results and the operator's weight overrides.
- * Then updates the kernel's table to match. The decision logic, which does no I/O, is in ipvs/table and checks/health.
- */
+/** Keeps the IPVS table and its settings in line with the configuration, the health checks and the overrides. */
 
 import { NO_RENAMES } from '../../model/config/renames.ts';
-import { CheckEvents } from '../checks/check-events.ts';
 import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probes-from-config.ts';
-import { buildInitialStates, snapshotHealth } from '../checks/initial-probe-state.ts';
-import { Prober } from '../checks/prober.ts';
-import type { Probe } from '../checks/probes/probe-factory.ts';
-import { createViaVipProbe, type PathReservations } from '../checks/probes/via-vip-probe.ts';
-import { ServicePolicies, type ServicePoliciesOptions } from '../checks/service-health-evaluator.ts';
+import type { CheckChange, HealthChecks } from '../checks/health-checks.ts';
+import type { PathReservations } from '../checks/probes/via-vip-probe.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Firewall } from '../kernel/firewall.ts';
-import type { Ipvs } from '../kernel/ipvs.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
-import type { Runtime } from '../runtime/runtime.ts';
 import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import type { SyncLoad } from './sync-message-size.ts';
-import type { DesiredService, TableInputs } from './table/desired-table.ts';
+import type { DesiredService } from './table/desired-table.ts';
 import { DesiredTableCache } from './table/desired-table-cache.ts';
 import { isReservedMark } from './table/failover-connection-relay.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 import type { InstanceRole } from './table/inactive-master-only-services.ts';
-import { findOverride } from './table/weight-override.ts';
 import {
   PATH_VERIFICATION_CAUSE,
   TableReconciler,
@@ -35,15 +25,12 @@ import {
   type TableView,
 } from './table-reconciler.ts';
 
-export interface IpvsControllerOptions extends Runtime {
-  readonly ipvs: Ipvs;
+export interface IpvsControllerOptions extends Omit<TableReconcilerOptions, 'withdrawn' | 'isInternal'> {
+  readonly checks: HealthChecks;
   readonly firewall: Firewall;
-  readonly createProbe: (spec: ProbeSpec) => Probe;
   readonly overrides: OverrideStore;
-  readonly ownershipPath: string;
   /** File that stores the firewall marks and source ports assigned to `via: vip` probes. */
   readonly leasesPath: string;
-  readonly policy: Pick<ServicePoliciesOptions, 'getNotifiedQuorum' | 'onEvent' | 'onSummary' | 'onEvaluated'>;
   /**
    * Extra IPVS services and firewall marks that forward existing connections to the old MASTER during a planned
    * hand-over.
@@ -53,11 +40,7 @@ export interface IpvsControllerOptions extends Runtime {
     readonly markings: () => readonly FwmarkRule[];
   };
   readonly localDelivery: Pick<LocalDelivery, 'configure' | 'stop' | 'services' | 'rules'>;
-  readonly withConnectionExpiry: TableReconcilerOptions['withConnectionExpiry'];
-  readonly setRescheduling: TableReconcilerOptions['setRescheduling'];
-  readonly hashTables?: TableReconcilerOptions['hashTables'];
   readonly getSyncLoad?: () => SyncLoad;
-  readonly onHealthChange: () => void;
   /** Called after every reconciliation. */
   readonly onReconciled: () => void;
 }
@@ -65,71 +48,41 @@ export interface IpvsControllerOptions extends Runtime {
 const NO_SERVICES: readonly DesiredService[] = [];
 
 export class IpvsController {
-  readonly prober: Prober;
-  readonly policies: ServicePolicies;
+  readonly settings: SettingsReconciler;
+  readonly probePaths: ProbePaths;
   readonly #options: IpvsControllerOptions;
   readonly #table: TableReconciler;
-  readonly #probePaths: ProbePaths;
-  readonly #settings: SettingsReconciler;
   readonly #loop: ReconcileLoop;
   readonly #masterOnly = new MasterOnlyServices(() => this.#table.view.entries);
   readonly #desiredCache = new DesiredTableCache();
   #stored: StoredConfig | null = null;
   #desiredServices: readonly DesiredService[] = [];
-  #skipsJitter = false;
   /** True while a VRRP role change is queued and not yet applied. */
   #isRoleChangePending = false;
   /** True once the IPVS table has been read for the first time. */
   #isAdopted = false;
 
   constructor(options: IpvsControllerOptions) {
-    const { clock, random, journal, createProbe } = options;
-    const wall = (): number => clock.wall();
     this.#options = options;
     this.#table = new TableReconciler({
       ...options,
       withdrawn: () => this.#masterOnly.getWithdrawnKeys(this.#stored),
       isInternal: (id) => id.kind === 'mark' && this.#stored !== null && isReservedMark(this.#stored.config, id.mark),
     });
-    this.#probePaths = new ProbePaths({
+    this.probePaths = new ProbePaths({
       ...options,
       lameDucks: () => this.#masterOnly.lameDucks,
       changes: () => this.#table.internalChangeCount,
     });
-    this.#settings = new SettingsReconciler({ ...options, retryMs: RECONCILE_INTERVAL_MS });
+    this.settings = new SettingsReconciler({ ...options, retryMs: RECONCILE_INTERVAL_MS });
     this.#loop = new ReconcileLoop({
-      clock,
+      clock: options.clock,
       countDestinations: () => this.#desiredServices.reduce((sum, { destinations }) => sum + destinations.length, 0),
       onReconciled: options.onReconciled,
       reconcile: (reason) => this.#reconcile(reason),
       onTick: () => void this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error)),
       onFailure: (error) => this.#logFailure(error),
     });
-    const checkEvents = new CheckEvents(journal, () => this.prober.plan);
-    // Skip the random delay before the first probe after a role change, so that a new MASTER probes immediately.
-    const jitter = (): number => (this.#skipsJitter ? 0 : random());
-    this.prober = new Prober({
-      clock,
-      random: jitter,
-      createProbe: (spec) =>
-        spec.path === undefined ? createProbe(spec) : createViaVipProbe(spec, this.#probePaths, createProbe),
-      shouldDamp: ({ key }) =>
-        !this.prober.plan.users.get(key)?.some(({ service }) => this.policies.hasLostQuorum(service)),
-      isDrained: ({ key }) =>
-        (this.prober.plan.users.get(key) ?? []).every(
-          ({ realserver, service }) => findOverride(options.overrides.all, realserver, service, wall())?.weight === 0,
-        ),
-      onHealthChange: (...change) => {
-        this.scheduleReconcile(checkEvents.logHealthChange(...change));
-        options.onHealthChange();
-      },
-      onWeightChange: (...change) => {
-        const cause = checkEvents.logWeightChange(...change);
-        if (cause !== null) this.scheduleReconcile(cause);
-      },
-    });
-    const { overrides, policy } = options;
-    this.policies = new ServicePolicies({ ...policy, clock, prober: this.prober, overrides: () => overrides.all });
   }
 
   /**
@@ -159,7 +112,7 @@ export class IpvsController {
   configure(stored: StoredConfig | null): Promise<readonly string[]> {
     return this.#loop.runExclusive(async () => {
       await this.#prepareLocalDelivery(stored);
-      this.#setConfig(stored);
+      this.#setConfig(stored, 'configuration');
       return this.#reconcileAll('the configuration has changed');
     });
   }
@@ -172,7 +125,7 @@ export class IpvsController {
     const { localDelivery } = this.#options;
     await localDelivery.configure(stored);
     if (stored !== null && localDelivery.rules.length > 0)
-      await this.#settings.reconcile(stored, this.#internalMarks, true);
+      await this.settings.reconcile(stored, this.#internalMarks, true);
   }
 
   /** The firewall rules of the agent's own IPVS services. A later rule overrides the mark of an earlier one. */
@@ -193,12 +146,7 @@ export class IpvsController {
   async #applyRoleChange(): Promise<void> {
     this.#isRoleChangePending = false;
     if (this.#loop.isStopped) return;
-    this.#skipsJitter = true;
-    try {
-      this.#setConfig(this.#stored);
-    } finally {
-      this.#skipsJitter = false;
-    }
+    this.#setConfig(this.#stored, 'role');
     await this.#reconcileAll('the VRRP role has changed');
   }
 
@@ -230,30 +178,17 @@ export class IpvsController {
    * MASTER during a hand-over.
    */
   get hasMarks(): boolean {
-    return this.#stored !== null && this.#settings.hasMarks(this.#stored, this.#internalMarks);
+    return this.#stored !== null && this.settings.hasMarks(this.#stored, this.#internalMarks);
   }
 
   /** Compares the firewall marks with the kernel now. A burst of calls causes one comparison, and at most one more. */
   checkMarks(): void {
-    if (this.#settings.makeDue()) this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error));
+    if (this.settings.makeDue()) this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error));
   }
 
   get view(): TableView {
     const { view } = this.#table;
-    return { ...view, errors: [...view.errors, ...this.#settings.errors] };
-  }
-
-  /** State of the kernel's connection sync daemons, or null if none are needed. */
-  get sync(): SettingsReconciler['sync'] {
-    return this.#settings.sync;
-  }
-
-  get isSyncBusy(): boolean {
-    return this.#settings.isSyncBusy;
-  }
-
-  get alarms(): string[] {
-    return this.#settings.alarms;
+    return { ...view, errors: [...view.errors, ...this.settings.errors] };
   }
 
   /** The desired table of the last reconciliation. */
@@ -261,57 +196,39 @@ export class IpvsController {
     return this.#desiredServices;
   }
 
-  /**
-   * Builds the desired IPVS table. Evaluate the service policies (quorum, fail-open, sorry server, slow start) before
-   * calling this method.
-   */
   #buildDesired(): readonly DesiredService[] {
     if (this.#stored === null) return NO_SERVICES;
-    const { clock, overrides, relays, localDelivery } = this.#options;
-    const nowMs = clock.now();
+    const { checks, relays, localDelivery } = this.#options;
+    const inputs = checks.evaluate();
     const { services } = this.#masterOnly.getActiveConfig(this.#stored);
-    const inputs: TableInputs = {
-      getHealth: (service, realserver) => {
-        const { sinceMs, ...health } = this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
-        return { ...health, forMs: nowMs - sinceMs };
-      },
-      policy: (service) => this.policies.getPolicy(service, nowMs),
-      overrides: overrides.all,
-      wallMs: clock.wall(),
-    };
-    const internalServices = [...localDelivery.services, ...relays.services(), ...this.#probePaths.services];
-    return this.#desiredCache.getTable(
-      services,
-      inputs,
-      (service) => this.policies.getHealth(service),
-      internalServices,
-    );
+    const internal = [...localDelivery.services, ...relays.services(), ...this.probePaths.services];
+    return this.#desiredCache.getTable(services, inputs, (service) => checks.policies.getHealth(service), internal);
   }
 
   /** Keeps the IPVS services for the given `via: vip` probes in the kernel while `work` runs. Calls must not overlap. */
   async withProbePaths<T>(specs: readonly ProbeSpec[], work: (paths: PathReservations) => Promise<T>): Promise<T> {
-    if (specs.length === 0) return work(this.#probePaths);
+    if (specs.length === 0) return work(this.probePaths);
     const install = (wanted: readonly ProbeSpec[]): Promise<void> =>
       this.#loop.runExclusive(() => {
-        this.#probePaths.setOneTimeProbes(wanted);
+        this.probePaths.setOneTimeProbes(wanted);
         return this.#loop.reconcileLocked(PATH_VERIFICATION_CAUSE);
       });
     try {
       await install(specs);
-      return await work(this.#probePaths);
+      return await work(this.probePaths);
     } finally {
       await install([]);
     }
   }
 
-  /** Reasons why `via: vip` checks cannot run, one message each. */
-  get probePathProblems(): readonly string[] {
-    return this.#probePaths.problems;
-  }
-
   /** True once the services are in the kernel's IPVS table and every check has an initial result. */
   get isReady(): boolean {
-    return this.#stored !== null && this.#isAdopted && this.view.errors.length === 0 && !this.prober.awaitsFirstResults;
+    return (
+      this.#stored !== null &&
+      this.#isAdopted &&
+      this.view.errors.length === 0 &&
+      !this.#options.checks.prober.awaitsFirstResults
+    );
   }
 
   /**
@@ -321,7 +238,7 @@ export class IpvsController {
    */
   async stop(isPermanent: boolean): Promise<void> {
     this.#loop.stop();
-    this.prober.stop();
+    this.#options.checks.prober.stop();
     this.#options.localDelivery.stop();
     await this.#loop.runExclusive(async () => {
       if (!isPermanent) return;
@@ -334,33 +251,16 @@ export class IpvsController {
    * Stores a configuration and configures the probes for it. Probes start only after the IPVS table has been read,
    * because their initial state comes from that table.
    */
-  #setConfig(stored: StoredConfig | null, isStart = false): void {
+  #setConfig(stored: StoredConfig | null, cause: CheckChange['cause']): void {
     const isNew = stored !== null && stored !== this.#stored;
     const renames = isNew ? this.#options.overrides.configure(stored) : NO_RENAMES;
     this.#stored = stored;
     if (!this.#isAdopted) return;
-    const { entries } = this.#table.view;
     this.#masterOnly.refresh(stored);
     const config = stored && this.#masterOnly.getActiveConfig(stored);
-    this.policies.configure(config, entries, renames);
-    if (stored === null || config === null) {
-      this.#probePaths.configure(NO_PROBES, null);
-      this.prober.configure(NO_PROBES);
-      return;
-    }
-    const plan = buildProbePlan(config, stored.self);
-    this.#probePaths.configure(plan, stored);
-    // Only new probes need an initial state, so only their services are examined.
-    const newKeys = [...plan.probes.keys()].filter((key) => this.prober.getState(key) === undefined);
-    const names = new Set(newKeys.flatMap((key) => plan.users.get(key) ?? []).map(({ service }) => service));
-    const services = config.services.filter(({ name }) => names.has(name));
-    const destinations = plan.destinations.filter(({ service }) => names.has(service));
-    const getPrevious =
-      isStart || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
-    this.prober.configure(
-      plan,
-      buildInitialStates({ ...config, services }, { ...plan, destinations }, entries, getPrevious),
-    );
+    const plan = stored && config ? buildProbePlan(config, stored.self) : NO_PROBES;
+    this.probePaths.configure(plan, stored);
+    this.#options.checks.configure(config, plan, { cause, renames, entries: this.#table.view.entries });
   }
 
   /**
@@ -370,7 +270,7 @@ export class IpvsController {
   async #adoptKernelTable(): Promise<boolean> {
     if (this.#isAdopted) return true;
     this.#isAdopted = await this.#table.adopt((this.#stored?.config.services.length ?? 0) > 0);
-    if (this.#isAdopted) this.#setConfig(this.#stored, true);
+    if (this.#isAdopted) this.#setConfig(this.#stored, 'start');
     return this.#isAdopted;
   }
 
@@ -387,7 +287,7 @@ export class IpvsController {
    */
   async #reconcileSettings(isUrgent: boolean): Promise<void> {
     if (this.#stored === null || this.#loop.isStopped) return;
-    await this.#settings.reconcile(this.#stored, this.#internalMarks, isUrgent);
+    await this.settings.reconcile(this.#stored, this.#internalMarks, isUrgent);
   }
 
   #logFailure({ message }: Error): void {
@@ -400,7 +300,6 @@ export class IpvsController {
 
   async #reconcile(reason: string | null): Promise<void> {
     if (!(await this.#adoptKernelTable())) return;
-    this.policies.evaluate();
     this.#desiredServices = this.#buildDesired();
     await this.#table.reconcile(this.#desiredServices, reason);
   }

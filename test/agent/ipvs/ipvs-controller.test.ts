@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { HealthChecks } from '../../../src/agent/checks/health-checks.ts';
 import { IpvsController, type IpvsControllerOptions } from '../../../src/agent/ipvs/ipvs-controller.ts';
 import type { Firewall } from '../../../src/agent/kernel/firewall.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
@@ -27,17 +28,23 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
       ipvs: new FakeIpvs(),
       journal,
       firewall,
-      random: () => 0.5,
-      createProbe: () => () => new Promise(() => {}),
+      checks: new HealthChecks({
+        clock,
+        journal,
+        random: () => 0.5,
+        createProbe: () => () => new Promise(() => {}),
+        overrides: () => [],
+        getNotifiedQuorum: () => 'unknown',
+        onEvent: () => {},
+        onEvaluated: () => {},
+      }),
       overrides: new OverrideStore(createRuntime({ folder, journal, wall: () => clock.wall() })),
       ownershipPath: join(folder, 'ownership.json'),
       leasesPath: join(folder, 'probe-paths.json'),
-      policy: { getNotifiedQuorum: () => 'unknown', onEvent: () => {}, onEvaluated: () => {} },
       localDelivery: { configure: async () => {}, stop: () => {}, services: [], rules: [] },
       relays: { services: () => [], markings: () => [] },
       withConnectionExpiry: (work) => work(),
       setRescheduling: () => {},
-      onHealthChange: () => {},
       onReconciled: () => {},
       ...more,
     }),

@@ -1,0 +1,97 @@
+/** Runs the health checks, and rates each service by their results. The logic, which does no I/O, is in health/. */
+
+import type { Config } from '../../model/config/config.ts';
+import type { Renames } from '../../model/config/renames.ts';
+import type { TableInputs } from '../ipvs/table/desired-table.ts';
+import { findOverride } from '../ipvs/table/weight-override.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+import { CheckEvents } from './check-events.ts';
+import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
+import { buildInitialStates, snapshotHealth } from './initial-probe-state.ts';
+import { Prober } from './prober.ts';
+import type { ViaVipProbe } from './probes/via-vip-probe.ts';
+import type { ServicePoliciesOptions } from './service-health-evaluator.ts';
+import { ServicePolicies } from './service-health-evaluator.ts';
+
+export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOptions, 'clock' | 'prober'> {
+  readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;
+  /** Called when a result may have changed a weight. */
+  readonly onResult: (cause: string) => void;
+  readonly onHealthChange: () => void;
+}
+
+export interface CheckChange {
+  readonly cause: 'start' | 'configuration' | 'role';
+  /** The kernel's table, from which new checks get their initial state. */
+  readonly entries: readonly ServiceEntry[];
+  readonly renames: Renames;
+}
+
+export class HealthChecks {
+  readonly prober: Prober;
+  readonly policies: ServicePolicies;
+  readonly #options: HealthChecksOptions;
+  #skipsJitter = false;
+
+  constructor(options: HealthChecksOptions) {
+    const { clock, overrides, onResult } = options;
+    const events = new CheckEvents(options.journal, () => this.prober.plan);
+    const listUsers = ({ key }: ProbeSpec) => this.prober.plan.users.get(key) ?? [];
+    this.#options = options;
+    this.prober = new Prober({
+      ...options,
+      random: () => (this.#skipsJitter ? 0 : options.random()),
+      shouldDamp: (spec) => !listUsers(spec).some(({ service }) => this.policies.hasLostQuorum(service)),
+      isDrained: (spec) =>
+        listUsers(spec).every(
+          (user) => findOverride(overrides(), user.realserver, user.service, clock.wall())?.weight === 0,
+        ),
+      onHealthChange: (...change) => {
+        onResult(events.logHealthChange(...change));
+        options.onHealthChange();
+      },
+      onWeightChange: (...change) => {
+        const cause = events.logWeightChange(...change);
+        if (cause !== null) onResult(cause);
+      },
+    });
+    this.policies = new ServicePolicies({ ...options, prober: this.prober });
+  }
+
+  configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {
+    this.policies.configure(config, entries, renames);
+    // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
+    this.#skipsJitter = cause === 'role';
+    // Only new probes need an initial state, so only their services are examined.
+    const newKeys = [...plan.probes.keys()].filter((key) => this.prober.getState(key) === undefined);
+    const names = new Set(newKeys.flatMap((key) => plan.users.get(key) ?? []).map(({ service }) => service));
+    const affected = config && { ...config, services: config.services.filter(({ name }) => names.has(name)) };
+    const destinations = plan.destinations.filter(({ service }) => names.has(service));
+    const getPrevious =
+      cause === 'start' || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
+    const initial = affected && buildInitialStates(affected, { ...plan, destinations }, entries, getPrevious);
+    this.prober.configure(plan, initial ?? undefined);
+  }
+
+  /** Returns the combined state of the checks of a realserver in a service. */
+  getHealth(service: string, realserver: string): ReturnType<Prober['getCombinedHealth']> {
+    return this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
+  }
+
+  /** Evaluates the service policies, and returns what the weights in the table depend on. */
+  evaluate(): TableInputs {
+    const { clock, overrides } = this.#options;
+    this.policies.evaluate();
+    const nowMs = clock.now();
+    return {
+      getHealth: (service, realserver) => {
+        const { sinceMs, ...health } = this.getHealth(service, realserver);
+        return { ...health, forMs: nowMs - sinceMs };
+      },
+      policy: (service) => this.policies.getPolicy(service, nowMs),
+      overrides: overrides(),
+      wallMs: clock.wall(),
+    };
+  }
+}
