@@ -28,6 +28,7 @@ import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
 import { NotificationDispatcher } from './notify/dispatcher.ts';
 import { OverrideManager } from './overrides/override-manager.ts';
 import { OverrideStore } from './overrides/override-store.ts';
+import { PeerSync } from './peer-sync/peer-sync.ts';
 import { ResyncManager } from './resync/resync-manager.ts';
 import type { SupervisorSystem } from './supervisor-system.ts';
 import type { FromVrrp, ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
@@ -51,6 +52,7 @@ export class Components {
   readonly activeConfig: ActiveConfig;
   readonly overrides: OverrideManager;
   readonly blocks: BlockManager;
+  readonly peerSync: PeerSync;
   readonly holdManager: HoldManager;
   readonly resync: ResyncManager;
   readonly restraints: RestraintManager;
@@ -83,7 +85,10 @@ export class Components {
     this.activeConfig = new ActiveConfig({
       ...options,
       apply: hooks.apply,
-      onConfirmed: (stored) => this.holdManager.configure(stored),
+      onConfirmed: (stored) => {
+        this.holdManager.configure(stored);
+        this.peerSync.configure(stored);
+      },
     });
     this.servedListeners = new ServedListeners(options, stateFolder);
     this.localDelivery = this.#createLocalDelivery(options);
@@ -98,12 +103,14 @@ export class Components {
       store: overrideStore,
       config,
       apply: (cause) => this.ipvsController.reconcile(cause),
-      isAnyPeerOutOfSync: () => this.holdManager.peerSync.isAnyPeerOutOfSync,
-      onChange: () => this.holdManager.peerSync.broadcast(),
+      isAnyPeerOutOfSync: () => this.peerSync.isAnyPeerOutOfSync,
+      onChange: () => this.peerSync.broadcast(),
     });
-    this.blocks = new BlockManager({ ...options, onChange: () => this.holdManager.peerSync.broadcast() });
+    this.blocks = new BlockManager({ ...options, onChange: () => this.peerSync.broadcast() });
     this.stepDown = this.#createStepDown(options);
-    this.holdManager = this.#createHoldManager(options, overrideStore);
+    this.peerSync = this.#createPeerSync(options, overrideStore);
+    const getDeferrals = () => this.stepDown.deferrals;
+    this.holdManager = new HoldManager({ ...options, peerSync: this.peerSync, send, getDeferrals });
     this.resync = this.#createResync(options);
     this.restraints = this.#createRestraints(options);
     this.refusalGuard = new RefusalGuard({
@@ -117,7 +124,7 @@ export class Components {
       ...options,
       paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` },
       send,
-      peerHasConfig: (director, stored) => this.holdManager.peerSync.peerHasConfig(director, stored),
+      peerHasConfig: (director, stored) => this.peerSync.peerHasConfig(director, stored),
       reports: () => this.vrrpClient.instances,
     });
     this.trackers = new Trackers({ ...options, prober, send });
@@ -135,9 +142,9 @@ export class Components {
       stored: () => this.activeConfig.stored,
       getReachability: () => this.checks.policies.getReachability(),
       hasTableErrors: () => this.ipvsController.view.errors.length > 0,
-      findHealthierPeer: (query) => this.holdManager.peerSync.findHealthierPeer(query),
+      findHealthierPeer: (query) => this.peerSync.findHealthierPeer(query),
       reports: () => this.vrrpClient.instances,
-      onReachabilityChange: () => this.holdManager.peerSync.broadcast(),
+      onReachabilityChange: () => this.peerSync.broadcast(),
     });
   }
 
@@ -154,7 +161,7 @@ export class Components {
     const observe = (): AgentObservation => {
       const { view, settings, hasMarks } = this.ipvsController;
       const { prober, policies } = this.checks;
-      const { peerSync } = this.holdManager;
+      const { peerSync } = this;
       const reconciledMs = getReconciledMs();
       this.resync.update();
       return {
@@ -175,25 +182,27 @@ export class Components {
       observe,
       createDigester: () =>
         this.#hashTables.createDigester(this.ipvsController.desiredServices, this.ipvsController.view.entries),
-      onChange: () => this.holdManager.peerSync.broadcast(),
+      onChange: () => this.peerSync.broadcast(),
     });
   }
 
-  #createHoldManager(options: SupervisorSystem, overrideStore: OverrideStore): HoldManager {
-    return new HoldManager({
+  #createPeerSync(options: SupervisorSystem, overrideStore: OverrideStore): PeerSync {
+    return new PeerSync({
       ...options,
-      send: (message) => this.vrrpClient.send(message),
+      keyPath: `${options.stateFolder}/exchange.key`,
       overrides: overrideStore,
       blocks: this.blocks,
       mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
-      masters: () => listMasterVips(this.vrrpClient),
-      degradedVips: () => [...this.stepDown.degradedVips, ...this.announcer.degradedVips],
-      announcedVips: () => this.announcer.announcedVips,
-      relayedVips: () => this.handOvers.relayedVips,
-      isBusy: () => this.ipvsController.settings.isSyncBusy,
-      getDeferrals: () => this.stepDown.deferrals,
-      offersResync: () => this.resync.isOffered,
+      readStatus: () => ({
+        masters: listMasterVips(this.vrrpClient),
+        degradedVips: [...this.stepDown.degradedVips, ...this.announcer.degradedVips],
+        relayedVips: this.handOvers.relayedVips,
+        ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
+        ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
+        ...(this.resync.isOffered && { offersResync: true }),
+      }),
       onChange: () => {
+        this.holdManager.sendIfChanged();
         this.keyRotation.advance();
         this.resync.update();
         this.restraints.update();
@@ -204,8 +213,8 @@ export class Components {
   #createResync(options: SupervisorSystem): ResyncManager {
     return new ResyncManager({
       ...options,
-      peers: () => this.holdManager.peerSync.contacts,
-      keys: () => this.holdManager.peerSync.keys,
+      peers: () => this.peerSync.contacts,
+      keys: () => this.peerSync.keys,
       reports: () => this.vrrpClient.instances,
       relayedVips: () => this.handOvers.relayedVips,
       table: () => this.ipvsController.view.entries,
@@ -222,7 +231,7 @@ export class Components {
       observe: () => ({
         nowMs: clock.now(),
         reports: this.vrrpClient.instances,
-        peers: this.holdManager.peerSync.contacts,
+        peers: this.peerSync.contacts,
         table: this.ipvsController.view.entries,
         hasNeighbours,
       }),
@@ -264,8 +273,8 @@ export class Components {
       hashTables: this.#hashTables,
       getSyncLoad: () => ({
         table: this.ipvsController.view.entries,
-        peersAcceptLarge: this.holdManager.peerSync.areAllPeersRecent,
-        isPeerBusy: this.holdManager.peerSync.isAnyPeerBusy,
+        peersAcceptLarge: this.peerSync.areAllPeersRecent,
+        isPeerBusy: this.peerSync.isAnyPeerBusy,
       }),
       checks: this.checks,
       onReconciled: hooks.onReconciled,
@@ -286,7 +295,7 @@ export class Components {
       ...options,
       config,
       temporarySysctls: this.temporarySysctls,
-      hasRelayEnded: (vips) => this.holdManager.peerSync.hasRelayEnded(vips),
+      hasRelayEnded: (vips) => this.peerSync.hasRelayEnded(vips),
       folder: options.runtimeFolder,
       self: () => this.activeConfig.stored?.self ?? '',
       entries: () => this.ipvsController.view.entries,
@@ -337,7 +346,7 @@ export class Components {
       },
       onFirstReport: (instances) => {
         this.notifications.onConnected(instances);
-        this.holdManager.peerSync.broadcast();
+        this.peerSync.broadcast();
       },
       onRelay: ({ instance, to }) => this.handOvers.prepareRelay(instance, to),
       onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
@@ -348,7 +357,7 @@ export class Components {
         this.handOvers.onReport(instances);
         this.notifications.onReport(instances);
         if (transitions.length === 0) return;
-        this.holdManager.peerSync.broadcast();
+        this.peerSync.broadcast();
         this.refusalGuard.update();
         this.resync.onTransitions(transitions.splice(0));
       },

@@ -44,15 +44,16 @@ export class Supervisor {
   }
 
   async start(): Promise<void> {
-    const { activeConfig, holdManager, ipvsController, notifications, vrrpClient } = this.components;
+    const { activeConfig, holdManager, peerSync, ipvsController, notifications, vrrpClient } = this.components;
     const stored = activeConfig.load();
     this.#configureComponents(stored);
     this.components.overrides.start(stored, this.system.stateFolder);
     void this.components.blocks.configure(stored);
     holdManager.configure(stored);
+    peerSync.configure(stored);
     // Without a readable configuration, the routes stay as they are, like the IPVS table.
     if (stored !== null) this.components.announcer.configure(stored);
-    holdManager.peerSync.start();
+    peerSync.start();
     await ipvsController.start(stored);
     this.#configureResync(stored);
     notifications.checkHealthChanges();
@@ -60,10 +61,10 @@ export class Supervisor {
   }
 
   async stop(): Promise<void> {
-    const { holdManager, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.components;
+    const { peerSync, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.components;
     const isPermanent = this.system.fs.existsSync(this.system.handoverMark);
     await Promise.all([this.components.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
-    holdManager.peerSync.stop();
+    peerSync.stop();
     this.#configureResync(null);
     vrrpClient.stop();
     trackers.stop();

@@ -34,7 +34,7 @@ export class StateCollector {
     const toEpochMs = this.#wallOffset.getConverter();
     const { view, desiredServices } = ipvsController;
     const { prober, policies } = this.#components.checks;
-    const { peerSync } = holdManager;
+    const { peerSync } = this.#components;
     const config = activeConfig.stored?.config ?? null;
     const getState = (key: string) => prober.getState(key);
     const state = buildAgentState({
@@ -81,7 +81,7 @@ export class StateCollector {
   }
 
   #collectAlarms(): string[] {
-    const { activeConfig, holdManager, keyRotation, stepDown, vrrpClient } = this.#components;
+    const { activeConfig, peerSync, keyRotation, stepDown, vrrpClient } = this.#components;
     const { fs, journal, stateFolder, runtimeFolder } = this.#options;
     return [
       ...this.#components.sysctlMonitor.alarms,
@@ -90,7 +90,7 @@ export class StateCollector {
       ...journal.alarms,
       ...getSetAsideAlarms(fs, [stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
-      ...holdManager.peerSync.alarms(),
+      ...peerSync.alarms(),
       ...this.#components.resync.alarms,
       ...this.#components.refusalGuard.alarms,
       ...keyRotation.alarms(),

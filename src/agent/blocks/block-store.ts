@@ -1,8 +1,7 @@
 /** Stores the blocks in blocks.json, so that they survive a restart of the agent or the machine. */
 
 import type { Clock } from '../kernel/clock.ts';
-import { sha256 } from '../peer-sync/datagram-signature.ts';
-import { DIGEST_LENGTH } from '../peer-sync/override-digests.ts';
+import { toListDigest } from '../peer-sync/datagram-signature.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { BlockRecord } from '../wire/block.ts';
@@ -65,5 +64,5 @@ export class BlockStore {
 }
 
 function computeDigest(records: readonly BlockRecord[]): string {
-  return sha256(records.map(serializeBlock).join('\n')).slice(0, DIGEST_LENGTH);
+  return toListDigest(records.map(serializeBlock).join('\n'));
 }

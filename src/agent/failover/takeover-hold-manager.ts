@@ -10,16 +10,18 @@ import { AGENT_HOLD_OWNER, JOIN_HOLD_OWNER } from '../../model/status/master-rol
 import type { StoredConfig } from '../config/config-schema.ts';
 import { PEER_MASTER_HOLD_MS } from '../peer-sync/outdated-config-hold.ts';
 import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
-import { PeerSync, type PeerSyncOptions } from '../peer-sync/peer-sync.ts';
+import type { PeerSync } from '../peer-sync/peer-sync.ts';
 import { HttpError } from '../runtime/http-error.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Deferral } from './automatic-step-down.ts';
 import { JoinHolds } from './join-holds.ts';
 import type { HoldRecord } from './takeover-hold-schema.ts';
 import { HoldStore, toVrrpHold } from './takeover-hold-store.ts';
 
-export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
-  /** Folder of holds.json, joining.json and exchange.key. */
+export interface HoldManagerOptions extends Runtime {
+  readonly peerSync: PeerSync;
+  /** Folder of holds.json and joining.json. */
   readonly stateFolder: string;
   /** Returns the instances for which this director leaves the MASTER role to a healthier peer. */
   readonly getDeferrals: () => readonly Deferral[];
@@ -31,7 +33,6 @@ export interface HoldManagerOptions extends Omit<PeerSyncOptions, 'keyPath'> {
 }
 
 export class HoldManager {
-  readonly peerSync: PeerSync;
   readonly #options: HoldManagerOptions;
   readonly #store: HoldStore;
   readonly #joinHolds: JoinHolds;
@@ -50,27 +51,18 @@ export class HoldManager {
       isExtended: (hold) => this.#isExtended(hold),
     });
     this.#joinHolds = new JoinHolds(options, stateFolder);
-    this.peerSync = new PeerSync({
-      ...options,
-      keyPath: `${stateFolder}/exchange.key`,
-      onChange: () => {
-        this.#sendIfChanged();
-        options.onChange();
-      },
-    });
   }
 
   configure(stored: StoredConfig | null): void {
     this.#store.rename(findRenamedInstances(this.#stored?.config, stored?.config));
     this.#stored = stored;
-    this.peerSync.configure(stored);
   }
 
   /** Holds the instances that this director is about to join. Call this before the VRRP process gets the configuration. */
   prepareJoins(next: StoredConfig | null): void {
     this.#joinHolds.reload();
     this.#joinHolds.addRenamed(findRenamedInstances(this.#stored?.config, next?.config));
-    this.#sendIfChanged();
+    this.sendIfChanged();
   }
 
   /** Ends the join holds that a configuration does not need. Call this after the VRRP process has accepted it. */
@@ -83,19 +75,19 @@ export class HoldManager {
       (instance) => !joinable?.some(({ name }) => name === instance),
       'it was renamed or removed, or has no peer to wait for',
     );
-    this.#sendIfChanged();
+    this.sendIfChanged();
   }
 
   /** Ends the holds of the joining instances that have heard their MASTER. */
   updateJoins(reports: readonly InstanceReport[]): void {
-    if (this.#joinHolds.update(reports) > 0) this.#sendIfChanged();
+    if (this.#joinHolds.update(reports) > 0) this.sendIfChanged();
   }
 
   /**
    * All holds that keep this director from becoming MASTER, including those that the agent has placed automatically.
    */
   get holds(): NonNullable<AgentState['holds']> {
-    const { outdatedConfig } = this.peerSync;
+    const { outdatedConfig } = this.#options.peerSync;
     const outdatedHolds = outdatedConfig === null ? [] : [{ instance: null, ...outdatedConfig }];
     const automatic = [...outdatedHolds, ...this.#options.getDeferrals()].map((hold) => ({
       ...hold,
@@ -125,7 +117,7 @@ export class HoldManager {
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     }
     this.#store.add(hold);
-    this.#sendIfChanged();
+    this.sendIfChanged();
   }
 
   /**
@@ -138,14 +130,14 @@ export class HoldManager {
     const released = this.#store.release(instance, owner).length;
     const endsJoins = owner === null || owner === JOIN_HOLD_OWNER;
     const joins = this.#joinHolds.release((name) => endsJoins && (instance ?? name) === name, 'its hold was released');
-    const wasOutdated = instance === null && owner === null && this.peerSync.releaseOutdatedHold();
-    this.#sendIfChanged();
+    const wasOutdated = instance === null && owner === null && this.#options.peerSync.releaseOutdatedHold();
+    this.sendIfChanged();
     return released + joins + (wasOutdated ? 1 : 0);
   }
 
   /** Removes the holds (restrictions on becoming MASTER) that have expired. */
   expire(): void {
-    if (this.#store.expire()) this.#sendIfChanged();
+    if (this.#store.expire()) this.sendIfChanged();
   }
 
   /**
@@ -174,7 +166,7 @@ export class HoldManager {
   }
 
   #getPeerMasterStatus({ whileServed }: HoldRecord): PeerMasterStatus | null {
-    return whileServed === undefined ? null : this.peerSync.getPeerMasterStatus(whileServed);
+    return whileServed === undefined ? null : this.#options.peerSync.getPeerMasterStatus(whileServed);
   }
 
   #buildMessage(): Extract<ToVrrp, { type: 'holds' }> {
@@ -194,11 +186,11 @@ export class HoldManager {
       .map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true }));
     return {
       type: 'holds',
-      holds: [...requested, ...this.#joinHolds.vrrpHolds, ...this.peerSync.holds(), ...deferrals],
+      holds: [...requested, ...this.#joinHolds.vrrpHolds, ...this.#options.peerSync.holds(), ...deferrals],
     };
   }
 
-  #sendIfChanged(): void {
+  sendIfChanged(): void {
     const message = this.#buildMessage();
     const text = JSON.stringify(message.holds);
     if (text !== this.#lastSent && this.#options.send(message)) this.#lastSent = text;

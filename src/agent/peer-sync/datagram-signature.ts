@@ -23,3 +23,8 @@ function computeSignature(bytes: Uint8Array, key: Uint8Array): Buffer {
 export function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
+
+/** Returns the hash by which directors compare a list. 32 hex digits rule out an accidental collision. */
+export function toListDigest(text: string): string {
+  return sha256(text).slice(0, 32);
+}

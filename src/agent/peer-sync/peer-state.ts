@@ -27,13 +27,6 @@ export interface LocalState {
   readonly hash: string;
   readonly digest: string;
   readonly blockDigest: string;
-  /** The first VIP of each instance for which this director is MASTER. */
-  readonly masters: readonly string[];
-  /**
-   * The first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if it lacks
-   * quorum, is in fail-open, or has fewer than half of its undrained realservers up.
-   */
-  readonly degradedVips: readonly string[];
 }
 
 /**

@@ -1,9 +1,6 @@
 /**
- * Synchronises state between the agents of a cluster. Every second, and on every change, each agent sends its
- * configuration generation and the hashes of its overrides and blocks to all peers. The overrides and blocks themselves
- * go to peers whose hash differs. A director that learns of a newer configuration avoids becoming MASTER until it has
- * that configuration (outdated-config-hold.ts). A starting director waits briefly for a peer's message. peer-state.ts
- * has the rules for accepting messages.
+ * Exchanges status messages between the agents of a cluster, every second and on every change. The messages also carry
+ * the overrides and blocks (list-sync.ts). peer-state.ts has the rules for accepting them.
  */
 
 import type { Address } from '../../model/address.ts';
@@ -12,34 +9,20 @@ import {
   type PeerSyncEndpoint,
   WAIT_FOR_PEERS_MS,
 } from '../../model/config/peer-sync-settings.ts';
-import type { BlockManager } from '../blocks/block-manager.ts';
-import { serializeBlock } from '../blocks/block-set.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
-import type { Datagrams } from '../kernel/peer-udp-sockets.ts';
-import type { Runtime } from '../runtime/runtime.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
-import type { BlockRecord } from '../wire/block.ts';
-import { encodeEntry, encodePeerMessage, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
+import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
 import { findHealthierPeer, type HealthierPeerQuery } from './healthier-peer.ts';
 import { concealHashes, revealHashes } from './keyed-config-hash.ts';
+import type { ListBatch, ListSyncOptions } from './list-sync.ts';
+import { ListSync } from './list-sync.ts';
 import { buildOutdatedHolds, findRemovingPeer } from './outdated-config-hold.ts';
-import { OverrideDigests, type SyncedOverrides } from './override-digests.ts';
-import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
 import { type PeerMasterStatus, PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
-import { type AcceptedMessage, PeerReceiver, parseMessage } from './peer-receiver.ts';
-import {
-  findMasterPeer,
-  getPeerAlarms,
-  hasDifferentBlocks,
-  isInSync,
-  isSilent,
-  type LocalState,
-  type Peer,
-} from './peer-state.ts';
-import { PendingBatches } from './pending-batches.ts';
+import { PeerReceiver, parseMessage } from './peer-receiver.ts';
+import { findMasterPeer, getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import type { SignedTransportOptions } from './signed-transport.ts';
 import { SignedTransport } from './signed-transport.ts';
 
 const BROADCAST_INTERVAL_MS = 1_000;
@@ -48,39 +31,16 @@ const BROADCAST_INTERVAL_MS = 1_000;
  * long. This limits the rate of replies.
  */
 const MIN_REPLY_INTERVAL_MS = 200;
-/**
- * The maximum number of datagrams sent to each peer in one broadcast. If the lists need more, the next
- * broadcast sends the rest.
- */
-const MAX_BATCHES = 64;
 
-/** The parts of a message that differ between the datagrams of one broadcast. */
-type MessageContent = Pick<PeerSyncMessage, 'entries' | 'blocks' | 'isRecipientRemoved'>;
+/** What a director tells its peers about its own work. */
+export type DirectorStatus = Pick<
+  PeerSyncMessage,
+  'masters' | 'degradedVips' | 'relayedVips' | 'announcedVips' | 'isBusy' | 'offersResync'
+>;
 
-export interface PeerSyncOptions extends Runtime {
-  readonly datagrams: Datagrams;
-  readonly keyPath: string;
-  readonly overrides: SyncedOverrides;
-  readonly blocks: Pick<BlockManager, 'records' | 'digest' | 'isPending' | 'mergeFromPeer'>;
-  /** Returns the first VIP of each instance for which this director is MASTER. */
-  readonly masters: () => readonly string[];
-  /**
-   * Returns the first VIP of each VRRP instance that has a degraded service on this director. A service is degraded if
-   * it lacks quorum, is in fail-open, or has fewer than half of its undrained realservers up.
-   */
-  readonly degradedVips: () => readonly string[];
-  /** Returns the first VIP of each instance whose connections this director relays to the old MASTER. */
-  readonly relayedVips: () => readonly string[];
-  /** Returns the first VIP of each announcement whose lease this director renews. */
-  readonly announcedVips?: () => readonly string[];
-  readonly isBusy: () => boolean;
-  readonly offersResync: () => boolean;
-  /**
-   * Merges the overrides received from a peer. This callback must call {@link PeerSync.broadcast} if anything changed.
-   * @param configHash - the configuration whose realserver and service names `remote` uses
-   */
-  readonly mergeOverrides: (remote: OverrideSet, from: string, configHash: string) => void;
-  /** Called when the holds, which keep this director from becoming MASTER, may have changed. */
+export interface PeerSyncOptions extends Omit<SignedTransportOptions, 'onMessage'>, ListSyncOptions {
+  readonly readStatus: () => DirectorStatus;
+  /** Called after each broadcast and each accepted message. */
   readonly onChange: () => void;
 }
 
@@ -89,15 +49,11 @@ export class PeerSync {
   readonly #transport: SignedTransport;
   readonly #receiver: PeerReceiver;
   readonly #monitor: PeerMonitor;
-  readonly #digests: OverrideDigests;
+  readonly #lists: ListSync;
   readonly #peerMasters = new PeerMasters();
   readonly #formerPeers = new FormerPeers();
   readonly #startedAt: number;
-  /** For each peer: when it was last sent a message, and the index of the next batch of overrides. */
-  readonly #sendState = new Map<string, { atMs: number; next: number }>();
-  /** Received entries that have not been merged yet, keyed by peer and by the names that they use. */
-  readonly #pendingEntries: PendingBatches<PeerOverrideEntry>;
-  readonly #pendingBlocks: PendingBatches<BlockRecord>;
+  readonly #lastSentMs = new Map<string, number>();
   #startMs: number | null = null;
   #stored: StoredConfig | null = null;
   #self: PeerSyncEndpoint | undefined;
@@ -111,10 +67,8 @@ export class PeerSync {
     this.#receiver = new PeerReceiver(clock, journal, (message) =>
       revealHashes(message, [this.#stored?.hash ?? '', ...options.overrides.knownConfigs], this.#transport.keys),
     );
-    this.#pendingEntries = new PendingBatches(clock);
-    this.#pendingBlocks = new PendingBatches(clock);
     this.#monitor = new PeerMonitor(journal);
-    this.#digests = new OverrideDigests(options.overrides);
+    this.#lists = new ListSync(options);
     this.#transport = new SignedTransport({ ...options, onMessage: (bytes, source) => this.#receive(bytes, source) });
   }
 
@@ -127,6 +81,7 @@ export class PeerSync {
     this.#startMs = null;
     this.#cancelTimer();
     this.#transport.close();
+    this.#lists.stop();
   }
 
   /** Switches to a new configuration and announces it to the peers immediately. */
@@ -234,7 +189,7 @@ export class PeerSync {
    */
   releaseOutdatedHold(): boolean {
     const wasHeld = this.#monitor.releaseOutdatedHold(
-      this.#getLocalState().generation,
+      this.#stored?.generation ?? 0,
       this.#receiver.peers,
       this.#getTimes(),
     );
@@ -286,24 +241,14 @@ export class PeerSync {
       cluster: this.#stored?.config.cluster ?? '',
       generation: this.#stored?.generation ?? 0,
       hash: this.#stored?.hash ?? '',
-      digest: this.#getDigest(this.#stored?.hash ?? ''),
+      digest: this.#lists.getDigest(this.#stored?.hash ?? ''),
       blockDigest: this.#options.blocks.digest,
-      masters: this.#options.masters(),
-      degradedVips: this.#options.degradedVips(),
     };
-  }
-
-  #getDigest(configHash: string): string {
-    return this.#digests.get(configHash, this.#options.clock.wall());
-  }
-
-  #hasDifferentOverrides({ lastMessage }: Peer): boolean {
-    return lastMessage !== null && lastMessage.digest !== this.#getDigest(lastMessage.namesOf ?? lastMessage.hash);
   }
 
   /** Whether the peer's overrides or blocks differ from those of this director. */
   hasDifferentLists(peer: Peer): boolean {
-    return this.#hasDifferentOverrides(peer) || hasDifferentBlocks(peer, this.#options.blocks.digest);
+    return this.#lists.differsFrom(peer);
   }
 
   /**
@@ -330,41 +275,23 @@ export class PeerSync {
   }
 
   #sendToPeer(peer: Peer): void {
-    const sendState = this.#sendState.get(peer.director) ?? { atMs: 0, next: 0 };
     const namesOf = this.#chooseNames(peer);
-    const batches = this.#listBatches(peer, namesOf);
-    const first = sendState.next < batches.length ? sendState.next : 0;
-    const chosen = batches.slice(first, first + MAX_BATCHES);
-    this.#sendState.set(peer.director, { atMs: this.#options.clock.now(), next: first + chosen.length });
-    for (const content of chosen.length > 0 ? chosen : [{ entries: [] }]) this.#send(peer.address, content, namesOf);
+    const batches = this.#lists.takeBatches(peer, namesOf);
+    this.#lastSentMs.set(peer.director, this.#options.clock.now());
+    for (const batch of batches.length > 0 ? batches : [{ entries: [] }]) this.#send(peer.address, batch, namesOf);
   }
 
-  /** The newest blocks come first, so that a change arrives with the first datagram however long the list is. */
-  #listBatches(peer: Peer, namesOf: string): MessageContent[] {
-    const { overrides, blocks } = this.#options;
-    const entries = this.#hasDifferentOverrides(peer) ? toEntries(overrides.getOverrideSetFor(namesOf)) : [];
-    const texts = hasDifferentBlocks(peer, blocks.digest) ? blocks.records.map(serializeBlock) : [];
-    return [
-      ...batchEntries(entries, (entry) => encodeEntry(entry).length).map((batch) => ({ entries: batch })),
-      ...batchEntries(texts, (text) => Buffer.byteLength(text) + 2).map((batch) => ({ entries: [], blocks: batch })),
-    ];
-  }
-
-  #send(address: Address, content: MessageContent, namesOf: string): void {
+  #send(address: Address, content: ListBatch & Pick<PeerSyncMessage, 'isRecipientRemoved'>, namesOf: string): void {
     const local = this.#getLocalState();
-    const announcedVips = this.#options.announcedVips?.() ?? [];
     const message: PeerSyncMessage = {
       ...local,
-      ...(namesOf === local.hash ? {} : { namesOf, digest: this.#getDigest(namesOf) }),
+      ...(namesOf === local.hash ? {} : { namesOf, digest: this.#lists.getDigest(namesOf) }),
       director: this.#stored?.self ?? '',
       startedAt: this.#startedAt,
       counter: ++this.#counter,
       sentAt: this.#options.clock.wall(),
       acceptsKeyedHashes: true,
-      relayedVips: this.#options.relayedVips(),
-      ...(this.#options.isBusy() && { isBusy: true }),
-      ...(this.#options.offersResync() && { offersResync: true }),
-      ...(announcedVips.length > 0 && { announcedVips }),
+      ...this.#options.readStatus(),
       ...content,
     };
     const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;
@@ -381,7 +308,7 @@ export class PeerSync {
     const received = this.#receiver.receive(bytes, source, this.#getLocalState());
     if (received === undefined) return;
     this.#peerMasters.update(received.peer);
-    this.#collect(received);
+    this.#lists.receive(received);
     this.#reply(received.peer, received.hasRestarted);
     this.#evaluate();
   }
@@ -394,24 +321,14 @@ export class PeerSync {
     this.#send(source, { entries: [], ...(sender.isRemoved ? { isRecipientRemoved: true } : {}) }, this.#stored.hash);
   }
 
-  #collect({ peer: { director, lastMessage }, entries, blocks }: AcceptedMessage): void {
-    const namesOf = lastMessage?.namesOf ?? lastMessage?.hash ?? '';
-    this.#pendingEntries.add(`${director} ${namesOf}`, entries, (all) => {
-      if (this.#startMs !== null) this.#options.mergeOverrides(toOverrideSet(all), director, namesOf);
-    });
-    this.#pendingBlocks.add(director, blocks, (all) => {
-      if (this.#startMs !== null) this.#options.blocks.mergeFromPeer(all, director);
-    });
-  }
-
   /** Replies immediately to a peer that has just started or has different overrides or blocks. */
   #reply(peer: Peer, hasRestarted: boolean): void {
-    const agoMs = this.#options.clock.now() - (this.#sendState.get(peer.director)?.atMs ?? 0);
+    const agoMs = this.#options.clock.now() - (this.#lastSentMs.get(peer.director) ?? 0);
     if (hasRestarted || (this.hasDifferentLists(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
   }
 
   #evaluate(): void {
-    this.#monitor.evaluate(this.#getLocalState().generation, this.#receiver.peers, this.#getTimes());
+    this.#monitor.evaluate(this.#stored?.generation ?? 0, this.#receiver.peers, this.#getTimes());
     this.#options.onChange();
   }
 }

@@ -18,9 +18,13 @@ export class PendingBatches<Entry> {
     this.#waiting.set(key, [...(waiting ?? []), ...entries]);
     if (waiting !== undefined) return;
     this.#clock.setTimer(this.#clock.now() + MERGE_DELAY_MS, () => {
-      const all = this.#waiting.get(key) ?? [];
+      const all = this.#waiting.get(key);
       this.#waiting.delete(key);
-      merge(all);
+      if (all !== undefined) merge(all);
     });
+  }
+
+  clear(): void {
+    this.#waiting.clear();
   }
 }

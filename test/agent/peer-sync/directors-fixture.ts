@@ -91,11 +91,12 @@ export class Director {
       journal,
       keyPath: join(folder, 'exchange.key'),
       overrides: this.store,
-      masters: () => this.masters,
-      relayedVips: () => this.relayedVips,
-      isBusy: () => this.isBusy,
-      offersResync: () => false,
-      degradedVips: () => this.degradedVips,
+      readStatus: () => ({
+        masters: this.masters,
+        relayedVips: this.relayedVips,
+        degradedVips: this.degradedVips,
+        ...(this.isBusy && { isBusy: true }),
+      }),
       mergeOverrides: (remote, _from, configHash) => {
         if (this.store.merge(remote, configHash).hasChanged) this.peerSync.broadcast();
       },
