@@ -43,7 +43,18 @@ const TEXT_FILE = 'controller/read-text-file.ts';
 const WIRE = 'agent/wire';
 const KERNEL = 'agent/kernel';
 const HEALTH = 'agent/checks/health';
-const AGENT_CORE = [WIRE, KERNEL, HEALTH, 'agent/checks/probes', 'agent/ipvs/table', 'agent/vrrp/protocol'];
+const DECISIONS = 'agent/decisions';
+const PEER_STATE = 'agent/peer-sync/peer-state.ts';
+const AGENT_CORE = [
+  DECISIONS,
+  PEER_STATE,
+  WIRE,
+  KERNEL,
+  HEALTH,
+  'agent/checks/probes',
+  'agent/ipvs/table',
+  'agent/vrrp/protocol',
+];
 const WHOLE_AGENT = [CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
 
 const DESIRED = 'controller/host/desired';
@@ -97,6 +108,8 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   agent: { imports: [CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
   [WIRE]: { imports: [], packages: ['netlink', 'dns-packet'] },
   [KERNEL]: { imports: [WIRE], io: true },
+  [DECISIONS]: { imports: [CONFIG, STATUS, WIRE, HEALTH, PEER_STATE, 'agent/vrrp/protocol', 'agent(types)'] },
+  [PEER_STATE]: { imports: [CONFIG, STATUS, WIRE] },
   [HEALTH]: { imports: [CONFIG] },
   'agent/checks/probes': { imports: [CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
   'agent/ipvs/table': { imports: [CONFIG, WIRE] },
@@ -202,6 +215,9 @@ function listLoaded(entries: readonly string[]): string[] {
   return [...reached];
 }
 
+const RULES = ['holds', 'restraints', 'automatic-step-down', 'refusal-guard', 'announcement'].map(
+  (name) => `src/${DECISIONS}/${name}.ts`,
+);
 const HOST_ACCESS =
   /(?<![.#\w])(set(Timeout|Interval|Immediate)\b|(process|performance|console|crypto)\.\w|fetch\(|Date\.now|new Date\(\)|Math\.random|random(UUID|Bytes|Int)\b|AbortSignal\.timeout)/g;
 
@@ -238,6 +254,8 @@ describe('architecture', () => {
     ['src/agent/wire/vrrp.ts', 'src/model/config/config.ts', true],
     ['src/agent/vrrp/protocol/state-machine.ts', 'node:fs', false],
     ['src/controller/commands/plan/command.ts', 'ink', false],
+    ['src/agent/decisions/holds.ts', 'src/agent/kernel/clock.ts', true],
+    ['src/agent/decisions/holds.ts', 'src/agent/failover/vrrp-client.ts', false],
     ['src/agent/api/routes.ts', 'zod', false],
     ['src/agent/checks/probes/tcp.ts', 'src/agent/kernel/ipvs.ts', false],
     ['src/controller/cluster/read-hosts.ts', 'src/controller/playbook/local-files.ts', true],
@@ -257,6 +275,16 @@ describe('architecture', () => {
     expect(loaded.filter((name) => name.startsWith('node:')).sort()).toEqual(['node:crypto', 'node:path', 'node:util']);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
     expect(findInCode(['src/agent/main.ts'], HOST_ACCESS)).toContain('src/agent/main.ts: Math.random');
+  });
+
+  it.each(RULES)('keeps %s free of I/O, and apart from the other rules', (rule) => {
+    const loaded = listLoaded([rule]);
+    expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
+    expect(loaded.filter((name) => name.startsWith('node:') || RULES.includes(name))).toEqual([rule]);
+    expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
+    // A callback, a wait or a variable of the module could hide an effect.
+    const own = loaded.filter((name) => findLayer(name) === DECISIONS);
+    expect(findInCode(own, /\b(async|Promise|class|Runtime)\b|=> void|^let /gm)).toEqual([]);
   });
 
   it('has no import cycles, not even between types', () => {

@@ -1,23 +1,23 @@
-/** Creates the supervisor's components and connects them to each other. */
+/** Creates the supervisor's components. They read each other's state from the view, and report events to supervisor.ts. */
 
 import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { Announcer } from './bgp/announcer.ts';
-import type { AgentObservation } from './bgp/situation-reader.ts';
 import { BlockManager } from './blocks/block-manager.ts';
 import { HealthChecks } from './checks/health-checks.ts';
 import { PathProber } from './checks/path-prober.ts';
 import { createViaVipProbe } from './checks/probes/via-vip-probe.ts';
 import { ServedListeners } from './checks/served-listeners.ts';
+import type { ActiveConfigOptions } from './config/active-config.ts';
 import { ActiveConfig } from './config/active-config.ts';
-import type { StoredConfig } from './config/config-schema.ts';
-import { AutomaticStepDown } from './failover/automatic-step-down.ts';
+import type { AgentView } from './decisions/agent-view.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
-import { RefusalGuard } from './failover/refusal-guard.ts';
-import { RestraintManager } from './failover/restraint-manager.ts';
+import { IsolationTracker } from './failover/isolation-tracker.ts';
+import { RoleKeeper } from './failover/role-keeper.ts';
 import { HoldManager } from './failover/takeover-hold-manager.ts';
 import { Trackers } from './failover/trackers.ts';
+import type { VrrpClientOptions } from './failover/vrrp-client.ts';
 import { VrrpClient } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
 import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
@@ -25,39 +25,37 @@ import { IpvsController } from './ipvs/ipvs-controller.ts';
 import { LocalDelivery } from './ipvs/local-delivery.ts';
 import { SysctlMonitor } from './ipvs/sysctl-monitor.ts';
 import { TemporarySysctls } from './ipvs/temporary-sysctls.ts';
+import type { Clock } from './kernel/clock.ts';
 import { NotificationDispatcher } from './notify/dispatcher.ts';
 import { OverrideManager } from './overrides/override-manager.ts';
 import { OverrideStore } from './overrides/override-store.ts';
 import { PeerSync } from './peer-sync/peer-sync.ts';
 import { ResyncManager } from './resync/resync-manager.ts';
 import type { SupervisorSystem } from './supervisor-system.ts';
-import type { FromVrrp, ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
 
-/** Callbacks that the supervisor provides for tasks that involve several of its components. */
-export interface SupervisorHooks {
-  /**
-   * Applies a configuration, or no configuration if null.
-   * @returns the errors from the kernel and the VRRP process
-   */
-  readonly apply: (stored: StoredConfig | null) => Promise<readonly string[]>;
-  /** Called after every reconciliation. */
+export interface EventHandlers extends Pick<ActiveConfigOptions, 'apply' | 'onConfirmed'> {
   readonly onReconciled: () => void;
-  /** Returns when the last reconciliation ended, in monotonic ms, or null before the first one. */
-  readonly getReconciledMs: () => number | null;
-  /** Returns the messages to send to the VRRP process each time the supervisor connects to it. */
-  readonly getInitialMessages: () => ToVrrp[];
+  readonly onHealthChange: () => void;
+  readonly onPeerSync: () => void;
+  /** Something has changed that the peers must know. */
+  readonly onStatusChange: () => void;
+  readonly onHoldChange: () => void;
+  readonly onResyncEnd: () => void;
+  readonly vrrp: Omit<VrrpClientOptions, 'clock' | 'connectVrrp'>;
 }
 
+type SharedOptions = SupervisorSystem & { readonly view: AgentView };
+
 export class Components {
+  readonly view: AgentView;
   readonly activeConfig: ActiveConfig;
   readonly overrides: OverrideManager;
   readonly blocks: BlockManager;
   readonly peerSync: PeerSync;
   readonly holdManager: HoldManager;
   readonly resync: ResyncManager;
-  readonly restraints: RestraintManager;
-  readonly refusalGuard: RefusalGuard;
-  readonly stepDown: AutomaticStepDown;
+  readonly isolation = new IsolationTracker();
+  readonly roles: RoleKeeper;
   readonly keyRotation: KeyRotator;
   readonly checks: HealthChecks;
   readonly ipvsController: IpvsController;
@@ -74,252 +72,75 @@ export class Components {
   readonly servedListeners: ServedListeners;
   readonly announcer: Announcer;
   readonly #hashTables: HashTableKeeper;
+  readonly #overrideStore: OverrideStore;
 
-  constructor(options: SupervisorSystem, hooks: SupervisorHooks) {
-    const { journal, stateFolder } = options;
-    const config = () => this.activeConfig.stored?.config ?? null;
-    const send = (message: ToVrrp): boolean => this.vrrpClient.send(message);
-    const overrideStore = new OverrideStore({ ...options, folder: stateFolder });
-    this.temporarySysctls = this.#createTemporarySysctls(options);
+  constructor(system: SupervisorSystem, events: EventHandlers) {
+    this.view = createView(this, system.clock);
+    const options = { ...system, view: this.view };
+    const { journal, stateFolder, runtimeFolder } = options;
+    const onChange = events.onStatusChange;
+    const vrrpClient = new VrrpClient({ ...options, ...events.vrrp });
+    this.vrrpClient = vrrpClient;
+    this.vrrp = new VrrpRequests(vrrpClient, journal);
+    this.#overrideStore = new OverrideStore({ ...options, folder: stateFolder });
+    this.temporarySysctls = new TemporarySysctls(options, options.sysctls, `${runtimeFolder}/sysctls.json`, (name) =>
+      this.view.stored === null ? undefined : listIpvsSysctls(this.view.stored.config)[name],
+    );
     this.sysctlMonitor = new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name));
-    this.activeConfig = new ActiveConfig({
-      ...options,
-      apply: hooks.apply,
-      onConfirmed: (stored) => {
-        this.holdManager.configure(stored);
-        this.peerSync.configure(stored);
-      },
-    });
+    this.activeConfig = new ActiveConfig({ ...options, apply: events.apply, onConfirmed: events.onConfirmed });
     this.servedListeners = new ServedListeners(options, stateFolder);
-    this.localDelivery = this.#createLocalDelivery(options);
-    this.#hashTables = this.#createHashTables(options);
-    this.announcer = this.#createAnnouncer(options, hooks);
-    this.checks = this.#createChecks(options, overrideStore);
-    this.ipvsController = this.#createIpvsController(options, overrideStore, hooks);
-    const { prober } = this.checks;
-    this.pathProber = this.#createPathProber(options);
-    this.overrides = new OverrideManager({
-      ...options,
-      store: overrideStore,
-      config,
-      apply: (cause) => this.ipvsController.reconcile(cause),
-      isAnyPeerOutOfSync: () => this.peerSync.isAnyPeerOutOfSync,
-      onChange: () => this.peerSync.broadcast(),
-    });
-    this.blocks = new BlockManager({ ...options, onChange: () => this.peerSync.broadcast() });
-    this.stepDown = this.#createStepDown(options);
-    this.peerSync = this.#createPeerSync(options, overrideStore);
-    const getDeferrals = () => this.stepDown.deferrals;
-    this.holdManager = new HoldManager({ ...options, peerSync: this.peerSync, send, getDeferrals });
-    this.resync = this.#createResync(options);
-    this.restraints = this.#createRestraints(options);
-    this.refusalGuard = new RefusalGuard({
-      ...options,
-      config,
-      reports: () => this.vrrpClient.instances,
-      isUnproven: (instance) => this.restraints.isUnproven(instance),
-      failsAllChecks: () => prober.failsAll,
-    });
-    this.keyRotation = new KeyRotator({
-      ...options,
-      paths: { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` },
-      send,
-      peerHasConfig: (director, stored) => this.peerSync.peerHasConfig(director, stored),
-      reports: () => this.vrrpClient.instances,
-    });
-    this.trackers = new Trackers({ ...options, prober, send });
-    this.notifications = new NotificationDispatcher({ ...options, prober });
-    this.vrrpClient = this.#createVrrpClient(options, hooks.getInitialMessages);
-    this.vrrp = new VrrpRequests(this.vrrpClient, journal);
-    this.handOvers = this.#createHandOvers(options, config);
-  }
-
-  #createStepDown({ clock, journal }: SupervisorSystem): AutomaticStepDown {
-    return new AutomaticStepDown({
-      clock,
-      journal,
-      send: (message) => this.vrrpClient.send(message),
-      stored: () => this.activeConfig.stored,
-      getReachability: () => this.checks.policies.getReachability(),
-      hasTableErrors: () => this.ipvsController.view.errors.length > 0,
-      findHealthierPeer: (query) => this.peerSync.findHealthierPeer(query),
-      reports: () => this.vrrpClient.instances,
-      onReachabilityChange: () => this.peerSync.broadcast(),
-    });
-  }
-
-  #createHashTables(options: SupervisorSystem): HashTableKeeper {
-    return new HashTableKeeper({
-      ...options,
-      path: `${options.runtimeFolder}/hash-weights.json`,
-      keepingConnections: (work) => withoutConnectionExpiry(this.temporarySysctls, work),
-    });
-  }
-
-  #createAnnouncer(options: SupervisorSystem, { getReconciledMs }: SupervisorHooks): Announcer {
-    const { clock } = options;
-    const observe = (): AgentObservation => {
-      const { view, settings, hasMarks } = this.ipvsController;
-      const { prober, policies } = this.checks;
-      const { peerSync } = this;
-      const reconciledMs = getReconciledMs();
-      this.resync.update();
-      return {
-        delayMs: Math.max(prober.overdueMs, clock.now() - (reconciledMs ?? clock.now())),
-        isConfigured: reconciledMs !== null && hasMarks && !this.blocks.isPending,
-        hasTableErrors: view.errors.length > 0,
-        hasFirstResults: !prober.awaitsFirstResults,
-        reachability: policies.getReachability(),
-        hasLostQuorum: (service) => policies.hasLostQuorum(service),
-        peers: peerSync.contacts,
-        hasOtherDrains: (peer) => peerSync.hasDifferentLists(peer),
-        hearsSync: settings.sync?.hears === true,
-        isResyncing: this.resync.isUnderWay === true,
-      };
-    };
-    return new Announcer({
-      ...options,
-      observe,
-      createDigester: () =>
-        this.#hashTables.createDigester(this.ipvsController.desiredServices, this.ipvsController.view.entries),
-      onChange: () => this.peerSync.broadcast(),
-    });
-  }
-
-  #createPeerSync(options: SupervisorSystem, overrideStore: OverrideStore): PeerSync {
-    return new PeerSync({
-      ...options,
-      keyPath: `${options.stateFolder}/exchange.key`,
-      overrides: overrideStore,
-      blocks: this.blocks,
-      mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
-      readStatus: () => ({
-        masters: listMasterVips(this.vrrpClient),
-        degradedVips: [...this.stepDown.degradedVips, ...this.announcer.degradedVips],
-        relayedVips: this.handOvers.relayedVips,
-        ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
-        ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
-        ...(this.resync.isOffered && { offersResync: true }),
-      }),
-      onChange: () => {
-        this.holdManager.sendIfChanged();
-        this.keyRotation.advance();
-        this.resync.update();
-        this.restraints.update();
-      },
-    });
-  }
-
-  #createResync(options: SupervisorSystem): ResyncManager {
-    return new ResyncManager({
-      ...options,
-      peers: () => this.peerSync.contacts,
-      keys: () => this.peerSync.keys,
-      reports: () => this.vrrpClient.instances,
-      relayedVips: () => this.handOvers.relayedVips,
-      table: () => this.ipvsController.view.entries,
-      readTimeouts: () => options.ipvs.timeouts(),
-      canLoad: () =>
-        this.ipvsController.settings.sync?.hears === true &&
-        (this.vrrpClient.report !== undefined || this.activeConfig.stored?.config.instances.length === 0),
-      onChange: () => this.restraints.update(),
-    });
-  }
-
-  #createRestraints({ clock, hasNeighbours }: SupervisorSystem): RestraintManager {
-    return new RestraintManager({
-      observe: () => ({
-        nowMs: clock.now(),
-        reports: this.vrrpClient.instances,
-        peers: this.peerSync.contacts,
-        table: this.ipvsController.view.entries,
-        hasNeighbours,
-      }),
-      isResyncing: () => this.resync.isUnderWay,
-      send: (message) => this.vrrpClient.send(message),
-    });
-  }
-
-  #createLocalDelivery(options: SupervisorSystem): LocalDelivery {
-    return new LocalDelivery({
+    this.localDelivery = new LocalDelivery({
       ...options,
       temporarySysctls: this.temporarySysctls,
       onChange: (cause) => void this.ipvsController.reconcileWithMarks(cause),
     });
-  }
-
-  #createTemporarySysctls(options: SupervisorSystem): TemporarySysctls {
-    return new TemporarySysctls(options, options.sysctls, `${options.runtimeFolder}/sysctls.json`, (name) => {
-      const config = this.activeConfig.stored?.config;
-      return config === undefined ? undefined : listIpvsSysctls(config)[name];
-    });
-  }
-
-  #createIpvsController(
-    options: SupervisorSystem,
-    overrideStore: OverrideStore,
-    hooks: SupervisorHooks,
-  ): IpvsController {
-    const { stateFolder } = options;
-    return new IpvsController({
+    this.#hashTables = new HashTableKeeper({
       ...options,
-      overrides: overrideStore,
-      ownershipPath: `${stateFolder}/table.json`,
-      leasesPath: `${options.runtimeFolder}/probe-paths.json`,
-      localDelivery: this.localDelivery,
-      relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
-      withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
-      setRescheduling: createRescheduleSwitch(this.temporarySysctls),
-      hashTables: this.#hashTables,
-      getSyncLoad: () => ({
-        table: this.ipvsController.view.entries,
-        peersAcceptLarge: this.peerSync.areAllPeersRecent,
-        isPeerBusy: this.peerSync.isAnyPeerBusy,
-      }),
-      checks: this.checks,
-      onReconciled: hooks.onReconciled,
+      path: `${runtimeFolder}/hash-weights.json`,
+      keepingConnections: (work) => withoutConnectionExpiry(this.temporarySysctls, work),
     });
-  }
-
-  #createPathProber(options: SupervisorSystem): PathProber {
-    return new PathProber({
+    const createDigester = () =>
+      this.#hashTables.createDigester(this.ipvsController.desiredServices, this.view.table.entries);
+    this.announcer = new Announcer({ ...options, createDigester, onChange });
+    this.checks = this.#createChecks(options, events);
+    this.ipvsController = this.#createIpvsController(options, events);
+    this.pathProber = this.#createPathProber(options);
+    this.overrides = new OverrideManager({
       ...options,
-      temporarySysctls: this.temporarySysctls,
-      withProbePaths: (specs, work) => this.ipvsController.withProbePaths(specs, work),
-      isDown: (service, realserver) => this.checks.getHealth(service, realserver).verdict === 'down',
+      store: this.#overrideStore,
+      apply: (cause) => this.ipvsController.reconcile(cause),
+      isAnyPeerOutOfSync: () => this.peerSync.isAnyPeerOutOfSync,
+      onChange,
     });
-  }
-
-  #createHandOvers(options: SupervisorSystem, config: () => StoredConfig['config'] | null): HandOverManager {
-    return new HandOverManager({
+    this.blocks = new BlockManager({ ...options, onChange });
+    this.peerSync = this.#createPeerSync(options, events);
+    this.holdManager = new HoldManager({ ...options, onChange: events.onHoldChange });
+    this.roles = new RoleKeeper({ ...options, holdManager: this.holdManager, vrrpClient, onChange });
+    this.resync = new ResyncManager({
       ...options,
-      config,
-      temporarySysctls: this.temporarySysctls,
-      hasRelayEnded: (vips) => this.peerSync.hasRelayEnded(vips),
-      folder: options.runtimeFolder,
-      self: () => this.activeConfig.stored?.self ?? '',
-      entries: () => this.ipvsController.view.entries,
-      apply: (cause) => this.ipvsController.reconcileWithMarks(cause),
-      hasMarks: () => this.ipvsController.hasMarks,
-      instances: () => (this.vrrpClient.isAlive ? this.vrrpClient.instances : null),
-      send: (message) => void this.vrrpClient.send(message),
+      keys: () => this.peerSync.keys,
+      relayedVips: () => this.handOvers.relayedVips,
+      readTimeouts: () => options.ipvs.timeouts(),
+      onChange: events.onResyncEnd,
     });
+    const paths = { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` };
+    this.keyRotation = new KeyRotator({ ...options, paths, send: (message) => vrrpClient.send(message) });
+    this.trackers = new Trackers({ ...options, prober: this.checks.prober, vrrpClient });
+    this.notifications = new NotificationDispatcher({ ...options, prober: this.checks.prober });
+    this.handOvers = this.#createHandOvers(options);
   }
 
-  #createChecks(options: SupervisorSystem, overrideStore: OverrideStore): HealthChecks {
+  #createChecks(options: SharedOptions, { onHealthChange }: EventHandlers): HealthChecks {
     const { journal, createProbe } = options;
     return new HealthChecks({
       ...options,
-      overrides: () => overrideStore.all,
+      overrides: () => this.#overrideStore.all,
       createProbe: (spec) =>
         spec.path === undefined
           ? createProbe(spec)
           : createViaVipProbe(spec, this.ipvsController.probePaths, createProbe),
       onResult: (cause) => this.ipvsController.scheduleReconcile(cause),
-      onHealthChange: () => {
-        this.trackers.scheduleUpdate();
-        this.notifications.scheduleHealthChanges();
-      },
+      onHealthChange,
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
       onEvent: ({ level, code, message, service }) => journal.record(level, code, message, { service: service.name }),
       onSummary: ({ level, code, message, service }) => journal.print(level, code, message, { service: service.name }),
@@ -330,41 +151,97 @@ export class Components {
     });
   }
 
-  #createVrrpClient(
-    { clock, journal, connectVrrp }: SupervisorSystem,
-    getInitialMessages: SupervisorHooks['getInitialMessages'],
-  ): VrrpClient {
-    const transitions: Extract<FromVrrp, { type: 'transition' }>[] = [];
-    return new VrrpClient({
-      connectVrrp,
-      clock,
-      getInitialMessages,
-      onTransition: (transition) => {
-        transitions.push(transition);
-        this.notifications.onTransition(transition);
-        this.handOvers.onTransition(transition);
-      },
-      onFirstReport: (instances) => {
-        this.notifications.onConnected(instances);
-        this.peerSync.broadcast();
-      },
-      onRelay: ({ instance, to }) => this.handOvers.prepareRelay(instance, to),
-      onHandOver: (handOver) => this.handOvers.recordHandOver(handOver),
-      onLowerPriority: (event) => this.notifications.onLowerPriority(event),
-      onReport: (instances) => {
-        this.ipvsController.updateRoles(instances);
-        this.localDelivery.updateRoles(instances);
-        this.handOvers.onReport(instances);
-        this.notifications.onReport(instances);
-        if (transitions.length === 0) return;
-        this.peerSync.broadcast();
-        this.refusalGuard.update();
-        this.resync.onTransitions(transitions.splice(0));
-      },
-      onAlive: (alive) => {
-        if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');
-        else journal.log('error', 'vrrp.process_down', 'the VRRP process is not responding');
-      },
+  #createIpvsController(options: SharedOptions, { onReconciled }: EventHandlers): IpvsController {
+    return new IpvsController({
+      ...options,
+      overrides: this.#overrideStore,
+      ownershipPath: `${options.stateFolder}/table.json`,
+      leasesPath: `${options.runtimeFolder}/probe-paths.json`,
+      localDelivery: this.localDelivery,
+      relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
+      withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
+      setRescheduling: createRescheduleSwitch(this.temporarySysctls),
+      hashTables: this.#hashTables,
+      getSyncLoad: () => ({
+        table: this.view.table.entries,
+        peersAcceptLarge: this.peerSync.areAllPeersRecent,
+        isPeerBusy: this.peerSync.isAnyPeerBusy,
+      }),
+      checks: this.checks,
+      onReconciled,
     });
   }
+
+  #createPathProber(options: SharedOptions): PathProber {
+    return new PathProber({
+      ...options,
+      temporarySysctls: this.temporarySysctls,
+      withProbePaths: (specs, work) => this.ipvsController.withProbePaths(specs, work),
+      isDown: (service, realserver) => this.checks.getHealth(service, realserver).verdict === 'down',
+    });
+  }
+
+  #createPeerSync(options: SharedOptions, { onPeerSync }: EventHandlers): PeerSync {
+    return new PeerSync({
+      ...options,
+      keyPath: `${options.stateFolder}/exchange.key`,
+      overrides: this.#overrideStore,
+      blocks: this.blocks,
+      mergeOverrides: (...received) => this.overrides.mergeFromPeer(...received),
+      readStatus: () => ({
+        masters: listMasterVips(this.vrrpClient),
+        degradedVips: [...this.roles.degradedVips, ...this.announcer.degradedVips],
+        relayedVips: this.handOvers.relayedVips,
+        ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
+        ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
+        ...(this.resync.isOffered && { offersResync: true }),
+      }),
+      onChange: onPeerSync,
+    });
+  }
+
+  #createHandOvers(options: SharedOptions): HandOverManager {
+    return new HandOverManager({
+      ...options,
+      temporarySysctls: this.temporarySysctls,
+      folder: options.runtimeFolder,
+      apply: (cause) => this.ipvsController.reconcileWithMarks(cause),
+      hasMarks: () => this.ipvsController.hasMarks,
+      send: (message) => void this.vrrpClient.send(message),
+    });
+  }
+}
+
+function createView(components: Components, clock: Clock): AgentView {
+  return {
+    get nowMs() {
+      return clock.now();
+    },
+    get wallMs() {
+      return clock.wall();
+    },
+    get stored() {
+      return components.activeConfig.stored;
+    },
+    get checks() {
+      return components.checks.view;
+    },
+    get table() {
+      return components.ipvsController.view;
+    },
+    get blocks() {
+      return { isPending: components.blocks.isPending };
+    },
+    get vrrp() {
+      const { isConnected, isAlive, report, instances } = components.vrrpClient;
+      const { unproven } = components.isolation;
+      return { isConnected, isAlive, hasReported: report !== undefined, instances, unproven };
+    },
+    get peers() {
+      return components.peerSync.view;
+    },
+    get resync() {
+      return { isUnderWay: components.resync.isUnderWay };
+    },
+  };
 }

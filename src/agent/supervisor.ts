@@ -1,6 +1,6 @@
 /**
- * The supervisor starts, configures and stops the agent's components: configuration, overrides, IPVS, trackers and the
- * connection to the VRRP process, which manages the VIPs. The API routes call this class.
+ * Starts, configures and stops the agent's components, and chooses what runs after each of their events. The flow is
+ * drawn in docs/architecture.md.
  */
 
 import { findRenamedInstances } from '../model/config/renamed-instances.ts';
@@ -8,11 +8,13 @@ import type { AgentState } from '../model/status/agent-state.ts';
 import { formatMetrics } from '../model/status/metrics.ts';
 import { StateCollector } from './api/state-collector.ts';
 import type { StoredConfig } from './config/config-schema.ts';
+import { takeSnapshot } from './decisions/agent-view.ts';
+import type { Transition } from './notify/state-changes.ts';
 import { pause } from './runtime/pause.ts';
+import type { EventHandlers } from './supervisor-components.ts';
 import { Components } from './supervisor-components.ts';
 import type { SupervisorSystem } from './supervisor-system.ts';
-import type { ToVrrp } from './vrrp/protocol/supervisor-messages.ts';
-import { FIRST_RESULTS_TIMEOUT_MS } from './vrrp/protocol/timer-intervals.ts';
+import type { InstanceReport } from './vrrp/protocol/supervisor-messages.ts';
 
 /**
  * How long the supervisor waits for the VRRP process when both are being stopped. The VRRP process needs up to 5 s to
@@ -25,10 +27,6 @@ export class Supervisor {
   readonly system: SupervisorSystem;
   readonly components: Components;
   readonly #stateCollector: StateCollector;
-  #isReady = false;
-  /** Since when the IPVS table has had no errors, in monotonic ms. Not updated after the supervisor is ready. */
-  #programmedSinceMs: number | null = null;
-  #reconciledMs: number | null = null;
   /** The configuration that the components were last given. */
   #configured: StoredConfig | null = null;
 
@@ -36,21 +34,28 @@ export class Supervisor {
     this.system = system;
     this.components = new Components(system, {
       apply: (stored) => this.#apply(stored),
+      onConfirmed: (stored) => this.#onConfirmed(stored),
       onReconciled: () => this.#onReconciled(),
-      getReconciledMs: () => this.#reconciledMs,
-      getInitialMessages: () => this.#getInitialMessages(),
+      onHealthChange: () => {
+        this.components.trackers.scheduleUpdate();
+        this.components.notifications.scheduleHealthChanges();
+      },
+      onPeerSync: () => this.#onPeerSync(),
+      onStatusChange: () => this.components.peerSync.broadcast(),
+      onHoldChange: () => this.components.roles.updateHolds(),
+      onResyncEnd: () => this.#updateRestraints(),
+      vrrp: this.#createVrrpHandlers(),
     });
     this.#stateCollector = new StateCollector(this.components, system);
   }
 
   async start(): Promise<void> {
-    const { activeConfig, holdManager, peerSync, ipvsController, notifications, vrrpClient } = this.components;
+    const { activeConfig, peerSync, ipvsController, notifications, vrrpClient } = this.components;
     const stored = activeConfig.load();
     this.#configureComponents(stored);
     this.components.overrides.start(stored, this.system.stateFolder);
     void this.components.blocks.configure(stored);
-    holdManager.configure(stored);
-    peerSync.configure(stored);
+    this.#onConfirmed(stored);
     // Without a readable configuration, the routes stay as they are, like the IPVS table.
     if (stored !== null) this.components.announcer.configure(stored);
     peerSync.start();
@@ -61,7 +66,7 @@ export class Supervisor {
   }
 
   async stop(): Promise<void> {
-    const { peerSync, ipvsController, trackers, notifications, refusalGuard, vrrpClient } = this.components;
+    const { peerSync, ipvsController, trackers, notifications, roles, vrrpClient } = this.components;
     const isPermanent = this.system.fs.existsSync(this.system.handoverMark);
     await Promise.all([this.components.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
     peerSync.stop();
@@ -72,7 +77,7 @@ export class Supervisor {
       notifications.stop(isPermanent),
       ipvsController.stop(isPermanent),
       this.components.blocks.stop(),
-      refusalGuard.stop(),
+      roles.stop(),
       isPermanent && this.#waitForLastSyncMessage(),
     ]);
   }
@@ -133,7 +138,7 @@ export class Supervisor {
     this.#configured = stored;
     this.system.journal.director = stored?.self ?? '';
     keyRotation.configure(stored);
-    this.components.restraints.configure(stored);
+    this.components.isolation.configure(stored?.config ?? null);
     trackers.configure(stored);
     notifications.configure(stored);
     this.components.servedListeners.configure(stored?.config ?? null);
@@ -152,54 +157,83 @@ export class Supervisor {
     return formatMetrics(this.state(), this.system.readProcessUsage());
   }
 
-  /**
-   * Runs each time the IPVS table has been reconciled with the configuration. Checks that the VRRP process is alive,
-   * removes expired overrides, blocks and holds, and steps down if a peer is healthier. Also allows the VRRP instances
-   * to become MASTER once IPVS and the blocks are programmed and every health check has a first result.
-   */
+  #onConfirmed(stored: StoredConfig | null): void {
+    this.components.holdManager.configure(stored);
+    this.components.peerSync.configure(stored);
+  }
+
   #onReconciled(): void {
-    const { vrrpClient, overrides, holdManager, handOvers, stepDown } = this.components;
-    this.#reconciledMs = this.system.clock.now();
+    const { vrrpClient, overrides, blocks, holdManager, handOvers, roles } = this.components;
     vrrpClient.checkLiveness();
     overrides.expire();
-    this.components.blocks.tick();
+    blocks.tick();
     holdManager.expire();
-    holdManager.updateJoins(vrrpClient.instances);
     handOvers.onReconciled();
-    stepDown.evaluate();
-    this.components.refusalGuard.update();
+    roles.updateStepDown();
+    roles.updateGuard();
     this.components.sysctlMonitor.check();
     this.components.servedListeners.save();
-    if (this.#isReady || !this.#checkReadiness() || this.components.blocks.isPending) return;
-    this.#isReady = true;
-    vrrpClient.send({ type: 'ready' });
+    roles.updateReadiness();
   }
 
-  /**
-   * Whether the IPVS table is programmed and the first health check results have arrived. The wait for the results ends
-   * after FIRST_RESULTS_TIMEOUT_MS. The wait for the table has no time limit.
-   */
-  #checkReadiness(): boolean {
-    const { ipvsController } = this.components;
-    const nowMs = this.system.clock.now();
-    const isProgrammed = this.stored !== null && ipvsController.view.errors.length === 0;
-    this.#programmedSinceMs = isProgrammed ? (this.#programmedSinceMs ?? nowMs) : null;
-    return ipvsController.isReady || nowMs - (this.#programmedSinceMs ?? nowMs) >= FIRST_RESULTS_TIMEOUT_MS;
+  #onPeerSync(): void {
+    const { roles, keyRotation, resync } = this.components;
+    roles.updateHolds();
+    keyRotation.advance();
+    resync.update();
+    this.#updateRestraints();
   }
 
-  /**
-   * Returns the messages to send to the VRRP process on a new connection. It must read the configuration again, because
-   * either process may have been down when the configuration changed.
-   */
-  #getInitialMessages(): ToVrrp[] {
-    const { activeConfig, trackers, holdManager } = this.components;
-    const { stored } = activeConfig;
-    return [
-      ...(stored === null ? [] : [{ type: 'config', config: {} } as const]),
-      trackers.getInitialMessage(),
-      holdManager.getInitialMessage(),
-      this.components.restraints.getInitialMessage(),
-      ...(this.#isReady ? [{ type: 'ready' } as const] : []),
-    ];
+  #updateRestraints(): void {
+    const { view, isolation, roles } = this.components;
+    isolation.update(takeSnapshot(view), this.system.hasNeighbours);
+    roles.updateRestraints();
+  }
+
+  #createVrrpHandlers(): EventHandlers['vrrp'] {
+    const { journal } = this.system;
+    const transitions: Transition[] = [];
+    return {
+      onConnect: () => this.#onVrrpConnect(),
+      onTransition: (transition) => {
+        transitions.push(transition);
+        this.components.notifications.onTransition(transition);
+        this.components.handOvers.onTransition(transition);
+      },
+      onFirstReport: (instances) => {
+        this.components.notifications.onConnected(instances);
+        this.components.peerSync.broadcast();
+      },
+      onRelay: ({ instance, to }) => this.components.handOvers.prepareRelay(instance, to),
+      onHandOver: (handOver) => this.components.handOvers.recordHandOver(handOver),
+      onLowerPriority: (event) => this.components.notifications.onLowerPriority(event),
+      onReport: (instances) => this.#onVrrpReport(instances, transitions.splice(0)),
+      onAlive: (alive) => {
+        if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');
+        else journal.log('error', 'vrrp.process_down', 'the VRRP process is not responding');
+      },
+    };
+  }
+
+  #onVrrpConnect(): void {
+    const { vrrpClient, trackers, roles } = this.components;
+    // Either process may have been down when the configuration changed.
+    if (this.stored !== null) vrrpClient.send({ type: 'config', config: {} });
+    trackers.publish();
+    roles.updateHolds();
+    this.#updateRestraints();
+    roles.publishReadiness();
+  }
+
+  #onVrrpReport(instances: readonly InstanceReport[], transitions: readonly Transition[]): void {
+    const { ipvsController, localDelivery, handOvers, notifications, peerSync, roles, resync } = this.components;
+    ipvsController.updateRoles(instances);
+    localDelivery.updateRoles(instances);
+    handOvers.onReport(instances);
+    notifications.onReport(instances);
+    if (transitions.length === 0) return;
+    peerSync.broadcast();
+    roles.updateGuard();
+    resync.onTransitions(transitions);
   }
 }

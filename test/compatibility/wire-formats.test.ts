@@ -129,7 +129,7 @@ describe.each(RELEASES)(
       const client = new VrrpClient({
         connectVrrp: () => createConnection(fixture.vrrpSocket),
         clock: systemClock,
-        getInitialMessages: () => [],
+        onConnect: () => {},
         onReport,
         onTransition,
         onRelay,

@@ -246,16 +246,17 @@ async function endRelay({ handOvers }: ApiContext, { body }: ApiRequest): Promis
   return { json: { instance, ended } };
 }
 
-function hold({ holdManager, clock }: ApiContext, { body }: ApiRequest): ApiResponse {
+function hold({ holdManager, roles, clock }: ApiContext, { body }: ApiRequest): ApiResponse {
   const request = validate(holdRequestSchema, body, 'hold');
   const { instance = null, owner, reason = null, forMs = DEFAULT_HOLD_MS, whileServed, comes } = request;
   const since = clock.wall();
   holdManager.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
-  return { json: { holds: holdManager.holds } };
+  return { json: { holds: roles.holds } };
 }
 
-function release({ holdManager }: ApiContext, { body }: ApiRequest): ApiResponse {
+function release({ holdManager, peerSync, roles }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance = null, owner = null } = validate(releaseRequestSchema, body ?? {}, 'release');
   const released = holdManager.release(instance, owner);
-  return { json: { released, holds: holdManager.holds } };
+  const wasOutdated = instance === null && owner === null && peerSync.releaseOutdatedHold();
+  return { json: { released: released + Number(wasOutdated), holds: roles.holds } };
 }

@@ -30,9 +30,9 @@ export class StateCollector {
   }
 
   collect(): AgentState {
-    const { activeConfig, ipvsController, overrides, holdManager, handOvers, vrrpClient, trackers } = this.#components;
+    const { activeConfig, ipvsController, overrides, roles, handOvers, vrrpClient, trackers } = this.#components;
     const toEpochMs = this.#wallOffset.getConverter();
-    const { view, desiredServices } = ipvsController;
+    const { state: view, desiredServices } = ipvsController;
     const { prober, policies } = this.#components.checks;
     const { peerSync } = this.#components;
     const config = activeConfig.stored?.config ?? null;
@@ -53,7 +53,7 @@ export class StateCollector {
       sync: ipvsController.settings.sync,
       overrides: overrides.all,
       overridesWriteError: overrides.writeProblem,
-      holds: holdManager.holds,
+      holds: roles.holds,
       relays: handOvers.state,
       lent: this.#components.temporarySysctls.all,
       exchange: { key: peerSync.key(), peers: peerSync.peers(toEpochMs) },
@@ -81,7 +81,7 @@ export class StateCollector {
   }
 
   #collectAlarms(): string[] {
-    const { activeConfig, peerSync, keyRotation, stepDown, vrrpClient } = this.#components;
+    const { activeConfig, peerSync, keyRotation, roles, vrrpClient } = this.#components;
     const { fs, journal, stateFolder, runtimeFolder } = this.#options;
     return [
       ...this.#components.sysctlMonitor.alarms,
@@ -92,9 +92,9 @@ export class StateCollector {
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...peerSync.alarms(),
       ...this.#components.resync.alarms,
-      ...this.#components.refusalGuard.alarms,
+      ...roles.alarms,
       ...keyRotation.alarms(),
-      ...stepDown.deferrals.map(
+      ...roles.deferrals.map(
         ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,
       ),
     ];

@@ -12,19 +12,22 @@ import {
 } from '../../model/config/bgp.ts';
 import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
 import { SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
-import { formatTooFewDirectors, listExportedVips } from '../../model/status/announcements.ts';
+import { formatTooFewDirectors } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
+import { takeSnapshot } from '../decisions/agent-view.ts';
+import type { AnnouncementDecision } from '../decisions/announcement.ts';
+import { decideAnnouncement, listAnnouncingPeers } from '../decisions/announcement.ts';
 import { TrackedFiles } from '../failover/tracked-files.ts';
 import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { decideAnnouncement } from './decide-announcement.ts';
 import { LeaseTable } from './lease-table.ts';
+import { RouterLinks } from './router-links.ts';
 import type { Bird } from './session-monitor.ts';
 import { SessionMonitor } from './session-monitor.ts';
-import { type AgentObservation, countHealthyPeers, type Observation, SituationReader } from './situation-reader.ts';
-import { type Withdrawal, WithdrawalStore } from './withdrawal-store.ts';
+import { describeWithdrawal, type Withdrawal, WithdrawalStore } from './withdrawal-store.ts';
 
 const TICK_MS = 1_000;
 /** BIRD is asked again this soon after a change, so that `status` does not report a new route as missing. */
@@ -38,7 +41,7 @@ export interface AnnouncerOptions extends Runtime {
   readonly stateFolder: string;
   readonly announcementNetwork: AnnouncementNetwork;
   readonly bird: Bird;
-  readonly observe: () => AgentObservation;
+  readonly view: AgentView;
   /** Returns a function that gives a hash of the mh tables of the named services. */
   readonly createDigester: () => (services: readonly string[]) => string;
   /** Called when what the peers should know has changed. */
@@ -70,7 +73,8 @@ export class Announcer {
   readonly #files: TrackedFiles;
   readonly #monitor: SessionMonitor;
   readonly #withdrawal: WithdrawalStore;
-  readonly #situations = new SituationReader();
+  readonly #links = new RouterLinks();
+  readonly #decisions = new Map<string, AnnouncementDecision>();
   #stored: StoredConfig | null = null;
   #announcements: readonly Announcement[] = [];
   #cancelTick = (): void => {};
@@ -143,10 +147,10 @@ export class Announcer {
   findWithdrawalObjections(): string[] {
     const stored = this.#stored;
     if (stored === null) return [];
-    const observation = { ...this.#options.observe(), nowMs: this.#options.clock.now(), stored };
+    const view = takeSnapshot(this.#options.view);
     return this.#announcements.flatMap(({ config, status }) => {
       const needed = { announced: config.minDirectors, withdrawn: 0, waiting: 1, failed: 1 }[status.state];
-      const count = countHealthyPeers(config, observation);
+      const count = listAnnouncingPeers(view, stored, config).filter(({ isHealthy }) => isHealthy).length;
       return count < needed ? [formatTooFewDirectors(config.name, count, needed)] : [];
     });
   }
@@ -204,24 +208,18 @@ export class Announcer {
   }
 
   #converge(stored: StoredConfig): Outcome[] {
-    const { clock, observe } = this.#options;
-    const kernel = this.#table.read();
-    const { sessions, problem } = this.#monitor.view;
-    const observation: Observation = {
-      ...observe(),
-      nowMs: clock.now(),
-      stored,
-      kernel,
-      files: this.#files.states(),
-      sessions,
-      withdrawal: this.#withdrawal.state,
-    };
-    const exported = sessions && listExportedVips(sessions);
+    const [kernel, view] = [this.#table.read(), takeSnapshot(this.#options.view)];
+    const withdrawal = this.#withdrawal.state && describeWithdrawal(this.#withdrawal.state);
+    const shared = { ...this.#monitor.view, stored, withdrawal, files: this.#files.states() };
     const [leases, lastResorts] = [new Map<Address, number>(), new Set<Address>()];
     const outcomes = this.#announcements.map((own) => {
       const { config, services } = own;
-      const decision = decideAnnouncement(config, this.#situations.read(config, services, observation));
-      own.isDegraded = problem !== null || isDegraded(own, observation, exported);
+      const hasLease = config.vips.some((vip) => kernel.leases.has(vip));
+      const linkUpMs = this.#links.update(config, stored, kernel.links, view.nowMs);
+      const facts = { ...shared, config, services, hasLease, linkUpMs };
+      const decision = decideAnnouncement(view, facts, this.#decisions.get(config.name));
+      this.#decisions.set(config.name, decision);
+      own.isDegraded = decision.isDegraded;
       for (const vip of config.vips) {
         if (decision.state === 'announced') leases.set(vip, config.leaseMs / 1000);
         const isKept = decision.state === 'waiting' && kernel.lastResorts.has(vip);
@@ -257,14 +255,4 @@ export class Announcer {
       this.#options.journal.log('error', 'bgp.failed', (error as Error).message);
     }
   }
-}
-
-/** A director whose routes reach no router cannot take the traffic of a peer either. */
-function isDegraded(
-  { config, services }: Announcement,
-  { hasTableErrors, reachability }: Observation,
-  exported: ReadonlySet<string> | null,
-): boolean {
-  const isExported = exported === null || config.vips.every((vip) => exported.has(vip));
-  return hasTableErrors || !isExported || services.some((name) => reachability.get(name) !== 'well');
 }

@@ -2,6 +2,7 @@
 
 import type { Config } from '../../model/config/config.ts';
 import type { Renames } from '../../model/config/renames.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import type { TableInputs } from '../ipvs/table/desired-table.ts';
 import { findOverride } from '../ipvs/table/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -57,6 +58,18 @@ export class HealthChecks {
       },
     });
     this.policies = new ServicePolicies({ ...options, prober: this.prober });
+  }
+
+  get view(): AgentView['checks'] {
+    const { awaitsFirstResults, failsAll, overdueMs } = this.prober;
+    const nowMs = this.#options.clock.now();
+    return {
+      awaitsFirstResults,
+      failsAll,
+      overdueMs,
+      getReachability: (service) => this.policies.getReachability(service, nowMs),
+      hasLostQuorum: (service) => this.policies.hasLostQuorum(service),
+    };
   }
 
   configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {

@@ -90,6 +90,8 @@ export class Prober {
     prompt: { running: 0, waiting: new Set<string>() },
     silent: { running: 0, waiting: new Set<string>() },
   };
+  /** The number of probes with each health status. */
+  readonly #counts: Record<HealthStatus, number> = { up: 0, down: 0, unknown: 0 };
   #plan: ProbePlan = NO_PROBES;
   #cancelTimer: () => void = () => {};
   /** When the timer fires; null if it is not set. */
@@ -113,6 +115,7 @@ export class Prober {
       const { verdict, forMs, ...known } = initial(spec);
       const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), ...known, sinceMs: nowMs - forMs };
       this.#probes.set(key, { spec, probe: createProbe(spec), state, run: null });
+      this.#counts[state.verdict] += 1;
       this.#schedule.set(key, state.nextMs);
     }
     this.#setTimer();
@@ -159,7 +162,7 @@ export class Prober {
   }
 
   get awaitsFirstResults(): boolean {
-    return [...this.#probes.values()].some(({ state }) => state.verdict === 'unknown');
+    return this.#counts.unknown > 0;
   }
 
   /** How long the next start or deadline of a probe is past. */
@@ -169,7 +172,7 @@ export class Prober {
 
   /** True if there are checks, and none of them passes. */
   get failsAll(): boolean {
-    return this.#probes.size > 0 && this.#probes.values().every(({ state }) => state.verdict !== 'up');
+    return this.#probes.size > 0 && this.#counts.up === 0;
   }
 
   stop(): void {
@@ -180,6 +183,7 @@ export class Prober {
 
   #remove(key: string): void {
     const active = this.#probes.get(key);
+    if (active !== undefined) this.#counts[active.state.verdict] -= 1;
     this.#probes.delete(key);
     this.#schedule.delete(key);
     for (const { waiting } of Object.values(this.#pools)) waiting.delete(key);
@@ -307,6 +311,8 @@ export class Prober {
     const shouldDamp = falls > 1 && this.#options.shouldDamp(spec);
     const after = updateCheckState(active.state, spec.timing, result, startedMs, this.#getLoopTime(), shouldDamp);
     active.state = after.falls > falls && this.#options.isDrained?.(spec) ? { ...after, falls } : after;
+    this.#counts[before] -= 1;
+    this.#counts[after.verdict] += 1;
     this.#schedule.set(key, active.state.nextMs);
     if (active.state.verdict !== before) this.#options.onHealthChange(spec, active.state, before);
     else if (active.state.weight !== weight) this.#options.onWeightChange(spec, active.state);

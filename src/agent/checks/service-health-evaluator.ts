@@ -181,15 +181,11 @@ export class ServicePolicies {
     return this.#members.getProbeKeys(service, realserver);
   }
 
-  /** Returns how reachable each service's realservers are from this director. */
-  getReachability(): ReadonlyMap<string, Reachability> {
-    const nowMs = this.#options.clock.now();
-    return new Map(
-      [...this.#services].map(([name, { health, rules, snapshot }]) => [
-        name,
-        snapshot === null ? 'poor' : evaluateReachability(health, rules, snapshot.enabledCount, nowMs),
-      ]),
-    );
+  /** A service that is inactive, or has not been evaluated yet, counts as `poor`. */
+  getReachability(service: string, nowMs: number): Reachability {
+    const record = this.#services.get(service);
+    if (record?.snapshot == null) return 'poor';
+    return evaluateReachability(record.health, record.rules, record.snapshot.enabledCount, nowMs);
   }
 
   /**

@@ -37,7 +37,6 @@ import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 import { relaysSchema } from './connection-relay-schema.ts';
 import { LameDuck, type LameDuckOptions } from './lame-duck.ts';
 
@@ -46,17 +45,10 @@ export interface HandOverManagerOptions extends Runtime, LameDuckOptions {
   readonly closed: ClosedConnections;
   /** Folder of relays.json. The folder is cleared at reboot, like the kernel state that the file describes. */
   readonly folder: string;
-  readonly config: () => Config | null;
-  /** This director's name. */
-  readonly self: () => string;
-  /** The IPVS table at the last reconciliation. */
-  readonly entries: () => readonly ServiceEntry[];
   /** Reconciles the IPVS table and the firewall marks, and waits for the result. */
   readonly apply: (cause: string) => Promise<void>;
   /** Returns true if the firewall rules that mark packets for services and hand-overs are installed. */
   readonly hasMarks: () => boolean;
-  /** Returns the latest instance reports of the VRRP process, or null if that process is not responding. */
-  readonly instances: () => readonly InstanceReport[] | null;
   readonly send: (message: ToVrrp) => void;
 }
 
@@ -114,7 +106,7 @@ export class HandOverManager {
 
   /** The IPVS services that forward existing connections to the old MASTER. */
   get services(): readonly DesiredService[] {
-    const config = this.#options.config();
+    const config = this.#config;
     return config === null ? [] : buildRelayServices(config, this.#orders);
   }
 
@@ -124,13 +116,13 @@ export class HandOverManager {
    * take over, because installing them during a failover would take too long.
    */
   get markings(): readonly FwmarkRule[] {
-    const config = this.#options.config();
+    const config = this.#config;
     const names = new Set([...this.#standbyInstances, ...this.#orders.map(({ instance }) => instance)]);
     return config === null ? [] : listRelayMarkRules(config, names);
   }
 
   get state(): NonNullable<AgentState['relays']> {
-    const [config, entries] = [this.#options.config(), this.#options.entries()];
+    const [config, entries] = [this.#config, this.#options.view.table.entries];
     return this.#orders.map((order) => ({
       ...order,
       connections: config === null ? 0 : countRelayedConnections(config, order, entries),
@@ -139,7 +131,7 @@ export class HandOverManager {
 
   /** The first VIP of each instance whose connections this director relays to the old MASTER. */
   get relayedVips(): string[] {
-    const config = this.#options.config();
+    const config = this.#config;
     return config === null
       ? []
       : this.#orders.flatMap(({ instance }) => [...listInstanceVips(config, instance)].slice(0, 1));
@@ -147,7 +139,7 @@ export class HandOverManager {
 
   /** The monotonic time by which the kernel has synced the last connection that this director accepted as MASTER. */
   get syncedAtMs(): number {
-    const config = this.#options.config();
+    const config = this.#config;
     const isSynced = config !== null && isSyncActive(config) && config.services.length > 0;
     return isSynced ? this.#leftMasterAtMs + SYNC_FLUSH_MS : Number.NEGATIVE_INFINITY;
   }
@@ -182,7 +174,7 @@ export class HandOverManager {
    * `to`. Then sends `relay-ready` to the VRRP process, which waits for that message before it becomes MASTER.
    */
   prepareRelay(instance: string, to: string): void {
-    const [config, order] = [this.#options.config(), this.#buildRelayOrder(instance, to)];
+    const [config, order] = [this.#config, this.#buildRelayOrder(instance, to)];
     if (config === null || order === undefined || !isRelayed(config, order))
       this.#options.send({ type: 'relay-ready', instance });
     else if (this.#requested.push(order) === 1)
@@ -197,7 +189,7 @@ export class HandOverManager {
     const more = names.size > 1 ? ` and ${names.size - 1} more` : '';
     await this.#options.apply(`taking over ${orders[0]?.instance}${more} from ${orders[0]?.to}`);
     this.#isMarked = this.#options.hasMarks();
-    this.#updateSysctls(this.#options.instances() ?? []);
+    this.#updateSysctls(this.#instances ?? []);
     void this.#confirmRelays([...names.values()]);
   }
 
@@ -216,9 +208,9 @@ export class HandOverManager {
    * would then send those packets to the wrong realserver.
    */
   async #expireClosedConnections(instances: readonly string[]): Promise<void> {
-    const { self, closed, journal } = this.#options;
-    const config = this.#options.config();
-    const endpoint = config === null ? undefined : findSyncEndpoint(config, self());
+    const { view, closed, journal } = this.#options;
+    const config = this.#config;
+    const endpoint = config === null ? undefined : findSyncEndpoint(config, view.stored?.self ?? '');
     if (config === null || endpoint === undefined) return;
     try {
       await closed.expire(
@@ -235,10 +227,10 @@ export class HandOverManager {
   }
 
   #buildRelayOrder(instance: string, to: string): RelayRequest | undefined {
-    const { clock, config: getConfig, self } = this.#options;
-    const [config, address] = [getConfig(), parseAddress(to)];
+    const { clock, view } = this.#options;
+    const [config, address] = [this.#config, parseAddress(to)];
     if (config === null || address === undefined) return undefined;
-    const director = findDirectorBySource(config, self(), instance, address);
+    const director = findDirectorBySource(config, view.stored?.self ?? '', instance, address);
     return director === undefined ? undefined : { instance, director, to: address, since: clock.wall() };
   }
 
@@ -263,7 +255,7 @@ export class HandOverManager {
 
   /** Ends the hand-overs that have finished. Called after every reconciliation of the IPVS table. */
   onReconciled(): void {
-    const instances = this.#options.instances();
+    const instances = this.#instances;
     this.#endFinishedRelays(instances);
     if (instances === null) return;
     this.#endLameDucks(instances);
@@ -294,12 +286,22 @@ export class HandOverManager {
     void this.#removeRelays(ended, ({ order }) => `this director is now ${states.get(order.instance)}`);
   }
 
+  get #config(): Config | null {
+    return this.#options.view.stored?.config ?? null;
+  }
+
+  /** null if the VRRP process is not responding. */
+  get #instances(): readonly InstanceReport[] | null {
+    const { isAlive, instances } = this.#options.view.vrrp;
+    return isAlive ? instances : null;
+  }
+
   get #orders(): readonly RelayRequest[] {
     return this.#relays.map(({ order }) => order);
   }
 
   #endFinishedRelays(instances: readonly InstanceReport[] | null): void {
-    const config = this.#options.config();
+    const config = this.#config;
     if (config === null || this.#relays.length === 0) return;
     const statuses = new Map(this.#relays.map((relay) => [relay, this.#getRelayStatus(config, relay, instances)]));
     const reasons = new Map<RelayRequest, string>();
@@ -324,7 +326,7 @@ export class HandOverManager {
       wall: this.#options.clock.wall(),
       // Just after a rename, the VRRP process still reports the instance under its old name, so its role is unknown.
       isMaster: instances === null || (isConfigured && report === undefined) ? undefined : report?.state === 'MASTER',
-      connections: countRelayedConnections(config, order, this.#options.entries()),
+      connections: countRelayedConnections(config, order, this.#options.view.table.entries),
       syncs: isSyncActive(config),
       advertIntervalMs: report?.advertIntervalMs ?? 0,
     };
@@ -344,25 +346,25 @@ export class HandOverManager {
         },
       );
     }
-    this.#updateSysctls(this.#options.instances() ?? []);
+    this.#updateSysctls(this.#instances ?? []);
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
   }
 
   /** Ends the lame-duck period of each instance that has no connections left. */
   #endLameDucks(instances: readonly InstanceReport[]): void {
-    const { config: getConfig, entries, send } = this.#options;
+    const { view, send } = this.#options;
     const names = instances.flatMap(({ name, lameDuckUntil }) => (lameDuckUntil === undefined ? [] : [name]));
     this.#lameDucks = new Map(
       names.map((name) => [name, this.#lameDucks.get(name) ?? new LameDuck(name, this.#options)]),
     );
-    const config = getConfig();
+    const config = this.#config;
     for (const [instance, lameDuck] of this.#lameDucks)
-      if (config !== null && lameDuck.isFinished(config, entries())) send({ type: 'end-lame-duck', instance });
+      if (config !== null && lameDuck.isFinished(config, view.table.entries)) send({ type: 'end-lame-duck', instance });
   }
 
   #isIdle(instance: string): boolean {
-    const config = this.#options.config();
-    return config !== null && countInstanceConnections(config, instance, this.#options.entries()) === 0;
+    const config = this.#config;
+    return config !== null && countInstanceConnections(config, instance, this.#options.view.table.entries) === 0;
   }
 
   /**
@@ -370,7 +372,7 @@ export class HandOverManager {
    * another instance does not sync on every packet, because the sysctl applies to all traffic.
    */
   #updateSysctls(instances: readonly InstanceReport[]): void {
-    const config = this.#options.config();
+    const config = this.#config;
     const hasBusyLameDuck = instances.some(
       ({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name),
     );

@@ -10,6 +10,9 @@ import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { ROTATIONS_FORMAT } from '../config/hmac-schema.ts';
 import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
+import { listLocalInstances } from '../decisions/local-instances.ts';
+import { hasConfig } from '../peer-sync/peer-state.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import {
@@ -22,7 +25,7 @@ import {
   startRotation,
   switchToWantedKey,
 } from '../vrrp/protocol/key-rotation.ts';
-import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import type { ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
 /**
  * How long to keep accepting VRRP advertisements signed with an old HMAC key. The key is dropped when two conditions
@@ -43,9 +46,7 @@ const SYNC_TIMEOUT_MS = 60_000;
 
 export interface KeyRotatorOptions extends Runtime {
   readonly paths: HmacStatePaths;
-  /** Returns true if `director` has reported that it has the configuration `stored`. */
-  readonly peerHasConfig: (director: string, stored: StoredConfig) => boolean;
-  readonly reports: () => readonly InstanceReport[];
+  readonly view: AgentView;
   readonly send: (message: ToVrrp) => unknown;
 }
 
@@ -78,7 +79,7 @@ export class KeyRotator {
     const renames = findRenamedInstances(this.#stored?.config, stored?.config);
     this.#stored = stored;
     if (renames.size > 0) this.#save(withRenamedKeys(this.#states, renames));
-    for (const { name } of this.#getLocalInstances())
+    for (const { name } of listLocalInstances(this.#stored))
       this.#changedAtMs.set(name, this.#changedAtMs.get(name) ?? this.#options.clock.now());
     this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
   }
@@ -100,7 +101,7 @@ export class KeyRotator {
   /** Returns one alarm for each key rotation that has not finished in time. */
   alarms(): string[] {
     const nowMs = this.#options.clock.now();
-    return this.#getLocalInstances().flatMap((instance) => {
+    return listLocalInstances(this.#stored).flatMap((instance) => {
       const state = this.#states[instance.name];
       const sinceMs = this.#changedAtMs.get(instance.name) ?? nowMs;
       if (state === undefined || isSendingWantedKey(state) || nowMs - sinceMs < SYNC_TIMEOUT_MS) return [];
@@ -113,7 +114,7 @@ export class KeyRotator {
 
   #update(next: (name: string, state: KeyRotation | undefined, instance: InstanceConfig) => KeyRotation): void {
     const before = this.#states;
-    const entries = this.#getLocalInstances().map((instance) => {
+    const entries = listLocalInstances(this.#stored).map((instance) => {
       const state = before[instance.name];
       return [instance.name, next(instance.name, state, instance)] as const;
     });
@@ -147,24 +148,19 @@ export class KeyRotator {
   }
 
   #canRetireOldKeys(name: string, { foreignPeers }: InstanceConfig): boolean {
-    const { clock, reports } = this.#options;
+    const { clock, view } = this.#options;
     const delayMs = foreignPeers.length > 0 ? RETIRE_DELAY_FOREIGN_MS : RETIRE_DELAY_MS;
-    const formerAt = reports().find((report) => report.name === name)?.hmac?.formerAt ?? null;
+    const formerAt = view.vrrp.instances.find((report) => report.name === name)?.hmac?.formerAt ?? null;
     const sinceMs = this.#changedAtMs.get(name) ?? clock.now();
     return clock.now() - sinceMs >= delayMs && (formerAt === null || clock.wall() - formerAt >= delayMs);
-  }
-
-  /** Returns the instances that this director takes part in. */
-  #getLocalInstances(): readonly InstanceConfig[] {
-    const { config, self } = this.#stored ?? {};
-    return config?.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self)) ?? [];
   }
 
   /** Returns the instance's other directors that have not reported this configuration yet. */
   #findOutdatedPeers({ speakers }: InstanceConfig): string[] {
     const stored = this.#stored;
     const others = speakers.map(({ director }) => director).filter((director) => director !== stored?.self);
-    return stored === null ? others : others.filter((director) => !this.#options.peerHasConfig(director, stored));
+    const updated = this.#options.view.peers.all.filter((peer) => stored !== null && hasConfig(peer, stored));
+    return others.filter((name) => !updated.some(({ director }) => director === name));
   }
 
   #readFromLastGood(): KeyRotations {

@@ -5,28 +5,17 @@
  * - It is MASTER and forwards packets.
  * - Its interface has neighbours. They may be behind the same blocked uplink, so this counts only if the instance has
  * no services or has unmanaged peers, which could otherwise preempt it.
- *
- * Does no I/O.
  */
+
 import type { Config } from '../../model/config/config.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import type { HasNeighbours } from '../kernel/neighbours.ts';
-import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state.ts';
+import { isInContact, listPeerMasters } from '../peer-sync/peer-state.ts';
+import { GRACE_INTERVALS } from '../vrrp/protocol/restraints.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
-
-/** A sign of contact counts after this many advertisement intervals, in which another MASTER would have advertised. */
-export const GRACE_INTERVALS = 3;
-
-export interface IsolationInputs {
-  readonly nowMs: number;
-  readonly reports: readonly InstanceReport[];
-  /** Empty if this director has no peer sync key. */
-  readonly peers: readonly Peer[];
-  readonly table: readonly ServiceEntry[];
-  readonly hasNeighbours: HasNeighbours;
-}
 
 /** An instance or a sync group, which is proven as a whole. */
 interface Group {
@@ -47,8 +36,10 @@ interface Progress {
   readonly isProven: boolean;
 }
 
-/** The inputs, indexed once for all groups. */
-interface Observation extends Pick<IsolationInputs, 'nowMs' | 'hasNeighbours'> {
+/** The view, indexed once for all groups. */
+interface Observation {
+  readonly nowMs: number;
+  readonly hasNeighbours: HasNeighbours;
   readonly reports: ReadonlyMap<string, InstanceReport>;
   readonly peersInContact: 'all' | 'some' | 'none';
   readonly peerMasters: ReadonlySet<string>;
@@ -56,6 +47,7 @@ interface Observation extends Pick<IsolationInputs, 'nowMs' | 'hasNeighbours'> {
 }
 
 export class IsolationTracker {
+  unproven: ReadonlySet<string> = new Set();
   #groups: readonly Group[] = [];
 
   configure(config: Config | null): void {
@@ -66,17 +58,18 @@ export class IsolationTracker {
     });
   }
 
-  /** Returns the names of the unproven instances. Call this about once a second, and after VRRP transitions. */
-  update(inputs: IsolationInputs): string[] {
-    const observation = observe(inputs);
-    return this.#groups.flatMap((group) => {
+  /** Call this about once a second, and after VRRP transitions. */
+  update(view: AgentView, hasNeighbours: HasNeighbours): void {
+    const observation = observe(view, hasNeighbours);
+    const names = this.#groups.flatMap((group) => {
       const reports = group.names.flatMap((name) => observation.reports.get(name) ?? []);
       // A BACKUP that cannot report itself would preempt the low priority, only to be preempted in turn.
-      const wouldFlap = group.preempts && (group.hasForeignPeers || inputs.peers.length === 0);
+      const wouldFlap = group.preempts && (group.hasForeignPeers || view.peers.all.length === 0);
       if (reports.length === 0 || wouldFlap) return [];
       group.progress = advance(group, reports, observation);
       return group.progress.isProven ? [] : group.names;
     });
+    this.unproven = new Set(names);
   }
 }
 
@@ -104,13 +97,13 @@ function isProvenByLinks(group: Group, reports: readonly InstanceReport[], { has
   return reports.every((own) => (own.state === 'BACKUP' && own.master !== null) || hasNeighbours(own.interface));
 }
 
-function observe({ nowMs, reports, peers, table, hasNeighbours }: IsolationInputs): Observation {
+function observe({ nowMs, vrrp, peers: { all: peers }, table }: AgentView, hasNeighbours: HasNeighbours): Observation {
   const inContact = peers.filter((peer) => isInContact(peer, nowMs)).length;
   const neighbours = new Map<string, boolean>();
   let services: Map<string | number, ServiceEntry[]> | undefined;
   return {
     nowMs,
-    reports: new Map(reports.map((report) => [report.name, report])),
+    reports: new Map(vrrp.instances.map((report) => [report.name, report])),
     peersInContact: inContact === 0 ? 'none' : inContact < peers.length ? 'some' : 'all',
     peerMasters: listPeerMasters(peers, nowMs),
     hasNeighbours: (device) => {
@@ -118,7 +111,7 @@ function observe({ nowMs, reports, peers, table, hasNeighbours }: IsolationInput
       return neighbours.get(device) === true;
     },
     countPackets: ({ serviceIds }) => {
-      services ??= Map.groupBy(table, ({ service: { id } }) => (id.kind === 'mark' ? id.mark : id.address));
+      services ??= Map.groupBy(table.entries, ({ service: { id } }) => (id.kind === 'mark' ? id.mark : id.address));
       return serviceIds.flatMap((id) => services?.get(id) ?? []).reduce((sum, { stats }) => sum + stats.inPackets, 0);
     },
   };

@@ -7,6 +7,7 @@ import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { isProbeSource } from '../../model/config/via-vip-probes.ts';
 import { type ConnectionEntry, getConnectionKey } from '../../model/ipvs-connection.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import {
   countInstanceConnections,
   countInstancePackets,
@@ -15,13 +16,13 @@ import {
 import { IDLE_TIMEOUT_MS } from '../ipvs/table/failover-connection-relay-expiry.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
+import { hasRelayEnded } from '../peer-sync/peer-state.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LameDuckOptions {
   readonly clock: Clock;
+  readonly view: AgentView;
   readonly listConnections: ListConnections;
-  /** Whether the new MASTER of these VIPs reports that it no longer relays connections. */
-  readonly hasRelayEnded: (vips: readonly string[]) => boolean;
 }
 
 /** The kernel can skip a line while the table changes, so every conclusion needs this many readings. */
@@ -57,7 +58,8 @@ export class LameDuck {
     if (this.#emptyReadings >= READINGS) return true;
     // The entries that remain belong to vanished clients, or to connections that now pass through the new MASTER alone.
     const isUnused = nowMs - this.#packets.sinceMs >= IDLE_TIMEOUT_MS;
-    if (isUnused && this.#options.hasRelayEnded([...listInstanceVips(config, this.#instance)])) return true;
+    const vips = [...listInstanceVips(config, this.#instance)];
+    if (isUnused && hasRelayEnded(vips, this.#options.view.peers.all, nowMs)) return true;
     if (nowMs >= this.#nextReadMs) void this.#readEntries(config);
     return false;
   }

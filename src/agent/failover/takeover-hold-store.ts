@@ -4,7 +4,6 @@ import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 
 export interface HoldStoreOptions extends Runtime {
@@ -34,12 +33,12 @@ export class HoldStore {
     this.#all = this.#file.read() ?? [];
   }
 
-  /** The holds (restrictions on becoming MASTER) that have not expired. */
+  /** The holds that have not expired. */
   get all(): readonly HoldRecord[] {
     return this.#all.filter((held) => !this.#isExpired(held));
   }
 
-  /** Adds a hold (a restriction on becoming MASTER). It replaces any hold by the same owner on the same instance. */
+  /** Adds a hold. It replaces any hold by the same owner on the same instance. */
   add(hold: HoldRecord): void {
     const { instance, owner, reason, until } = hold;
     this.#save([...this.#all.filter((held) => held.instance !== instance || held.owner !== owner), hold]);
@@ -64,7 +63,7 @@ export class HoldStore {
   }
 
   /**
-   * Removes the holds (restrictions on becoming MASTER) that match the instance and the owner.
+   * Removes the holds that match the instance and the owner.
    * @param instance - null matches all instances
    * @param owner - null matches all owners
    * @returns the removed holds
@@ -76,7 +75,7 @@ export class HoldStore {
   }
 
   /**
-   * Removes the holds (restrictions on becoming MASTER) that have expired.
+   * Removes the holds that have expired.
    * @returns true if any hold was removed
    */
   expire(): boolean {
@@ -109,19 +108,6 @@ export class HoldStore {
     this.#file.write(holds);
     this.#all = holds;
   }
-}
-
-/** Converts a stored hold (a restriction on becoming MASTER) to the format that the VRRP process uses. */
-export function toVrrpHold(
-  { instance, owner, reason, until }: Omit<HoldRecord, 'since'>,
-  toMonotonicMs: (epochMs: number) => number,
-): Hold {
-  return {
-    instance,
-    reason: `${owner} to release the hold${reason === null ? '' : ` (${reason})`}`,
-    untilMs: toMonotonicMs(until),
-    endsAlone: false,
-  };
 }
 
 function formatHoldSubject(instance: string | null): string {

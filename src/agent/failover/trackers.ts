@@ -11,20 +11,17 @@ import { evaluateTrackedService } from '../checks/health/service-tracker.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { ToVrrp, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
+import type { TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
 import type { TrackedProcessesOptions } from './tracked-processes.ts';
 import { TrackedProcesses } from './tracked-processes.ts';
 import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
+import type { VrrpClient } from './vrrp-client.ts';
 
 export interface TrackersOptions extends Runtime, Pick<TrackedProcessesOptions, 'processTable'> {
   readonly runScript: RunScript;
+  readonly vrrpClient: Pick<VrrpClient, 'publish'>;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
-  /**
-   * Sends a message to the VRRP process.
-   * @returns true if the message was sent. Otherwise the tracker states are sent when the supervisor connects again.
-   */
-  readonly send: (message: ToVrrp) => boolean;
 }
 
 const NOTHING_TRACKED: TrackedObjects = { scripts: [], services: [], files: [], processes: [] };
@@ -36,8 +33,6 @@ export class Trackers {
   readonly #processes: TrackedProcesses;
   #tracked = NOTHING_TRACKED;
   #isScheduled = false;
-  /** The message last sent to the VRRP process, as JSON. */
-  #lastSent = '';
 
   constructor(options: TrackersOptions) {
     const onChange = (): void => this.scheduleUpdate();
@@ -54,22 +49,13 @@ export class Trackers {
     this.#processes.configure(this.#tracked.processes);
   }
 
-  /** Returns the message with all tracker states. It is sent each time the supervisor connects to the VRRP process. */
-  getInitialMessage(): ToVrrp {
-    const message = this.#buildMessage();
-    this.#lastSent = JSON.stringify(message);
-    return message;
-  }
-
   /** Sends changed tracker states to the VRRP process at the end of this event loop iteration. */
   scheduleUpdate(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#options.afterInput(() => {
       this.#isScheduled = false;
-      const message = this.#buildMessage();
-      const text = JSON.stringify(message);
-      if (text !== this.#lastSent && this.#options.send(message)) this.#lastSent = text;
+      this.publish();
     });
   }
 
@@ -89,15 +75,14 @@ export class Trackers {
     this.#processes.stop();
   }
 
-  #buildMessage(): ToVrrp {
-    const scripts = this.#scripts.states();
-    return {
+  publish(): void {
+    this.#options.vrrpClient.publish({
       type: 'tracking',
-      scripts,
+      scripts: this.#scripts.states(),
       services: this.#getServiceHealth(),
       files: this.#files.states(),
       ...(this.#tracked.processes.length > 0 && { processes: this.#processes.states() }),
-    };
+    });
   }
 
   #getServiceHealth(): Record<string, HealthStatus> {

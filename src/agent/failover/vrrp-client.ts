@@ -35,8 +35,7 @@ export interface VrrpClientOptions {
   /** Starts a connection to the VRRP process. The stream emits `connect` when it is open. */
   readonly connectVrrp: () => Duplex;
   readonly clock: Clock;
-  /** Returns the messages to send each time this client connects to the VRRP process. */
-  readonly getInitialMessages: () => readonly ToVrrp[];
+  readonly onConnect: () => void;
   readonly onTransition: (transition: Extract<FromVrrp, { type: 'transition' }>) => void;
   /** Called with the first report on a new connection. Later changes arrive through {@link onTransition}. */
   readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
@@ -52,6 +51,8 @@ export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
 export class VrrpClient {
   readonly #options: VrrpClientOptions;
+  /** The last published message of each type on this connection, as JSON. */
+  readonly #published = new Map<ToVrrp['type'], string>();
   #socket: Duplex | undefined;
   #isConnected = false;
   #hasFirstReport = false;
@@ -92,6 +93,10 @@ export class VrrpClient {
     return Math.min(this.#options.clock.now(), this.#nextPulseMs);
   }
 
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
   get isAlive(): boolean {
     return this.#isConnected && this.#listenedUntilMs - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
@@ -110,11 +115,13 @@ export class VrrpClient {
     return this.#report?.instances ?? [];
   }
 
-  /**
-   * Sends a message to the VRRP process.
-   * @returns false if the client is not connected. The current state is then sent with the first messages of the next
-   * connection.
-   */
+  /** Sends a message that replaces the last one of its type, if it differs. Publish it again after `onConnect`. */
+  publish(message: ToVrrp): void {
+    const text = JSON.stringify(message);
+    if (text !== this.#published.get(message.type) && this.send(message)) this.#published.set(message.type, text);
+  }
+
+  /** @returns false if the client is not connected */
   send(message: ToVrrp): boolean {
     if (!this.#isConnected) return false;
     this.#socket?.write(`${JSON.stringify(message)}\n`);
@@ -181,7 +188,8 @@ export class VrrpClient {
       this.#hasFirstReport = false;
       this.#connectedMs = this.#options.clock.now();
       this.#lastReceivedMs = Number.NEGATIVE_INFINITY;
-      for (const message of this.#options.getInitialMessages()) this.send(message);
+      this.#published.clear();
+      this.#options.onConnect();
     });
     socket.on('data', createLineReader({ onLine: (line) => this.#receive(line), onTooLong: () => socket.destroy() }));
     // Ignore errors, because every error is followed by a 'close' event, whose handler reconnects.

@@ -6,6 +6,7 @@ import type { CheckChange, HealthChecks } from '../checks/health-checks.ts';
 import type { PathReservations } from '../checks/probes/via-vip-probe.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
 import type { LocalDelivery } from './local-delivery.ts';
@@ -61,6 +62,9 @@ export class IpvsController {
   #isRoleChangePending = false;
   /** True once the IPVS table has been read for the first time. */
   #isAdopted = false;
+  #reconciledMs: number | null = null;
+  #errorsSinceMs: number | null = null;
+  #programmedSinceMs: number | null = null;
 
   constructor(options: IpvsControllerOptions) {
     this.#options = options;
@@ -78,7 +82,7 @@ export class IpvsController {
     this.#loop = new ReconcileLoop({
       clock: options.clock,
       countDestinations: () => this.#desiredServices.reduce((sum, { destinations }) => sum + destinations.length, 0),
-      onReconciled: options.onReconciled,
+      onReconciled: () => this.#onReconciled(),
       reconcile: (reason) => this.#reconcile(reason),
       onTick: () => void this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error)),
       onFailure: (error) => this.#logFailure(error),
@@ -186,7 +190,30 @@ export class IpvsController {
     if (this.settings.makeDue()) this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error));
   }
 
-  get view(): TableView {
+  get view(): AgentView['table'] {
+    return {
+      entries: this.#table.view.entries,
+      reconciledMs: this.#reconciledMs,
+      errorsSinceMs: this.#hasErrors ? (this.#errorsSinceMs ?? this.#options.clock.now()) : null,
+      programmedSinceMs: this.#programmedSinceMs,
+      hasMarks: this.settings.hadMarks,
+      hearsSync: this.settings.sync?.hears === true,
+    };
+  }
+
+  get #hasErrors(): boolean {
+    return this.#table.view.errors.length + this.settings.errors.length > 0;
+  }
+
+  #onReconciled(): void {
+    const nowMs = this.#options.clock.now();
+    this.#reconciledMs = nowMs;
+    this.#errorsSinceMs = this.#hasErrors ? (this.#errorsSinceMs ?? nowMs) : null;
+    this.#programmedSinceMs = this.#hasErrors || this.#stored === null ? null : (this.#programmedSinceMs ?? nowMs);
+    this.#options.onReconciled();
+  }
+
+  get state(): TableView {
     const { view } = this.#table;
     return { ...view, errors: [...view.errors, ...this.settings.errors] };
   }
@@ -219,16 +246,6 @@ export class IpvsController {
     } finally {
       await install([]);
     }
-  }
-
-  /** True once the services are in the kernel's IPVS table and every check has an initial result. */
-  get isReady(): boolean {
-    return (
-      this.#stored !== null &&
-      this.#isAdopted &&
-      this.view.errors.length === 0 &&
-      !this.#options.checks.prober.awaitsFirstResults
-    );
   }
 
   /**
@@ -278,7 +295,7 @@ export class IpvsController {
     await this.#loop.reconcileLocked(cause);
     await this.#reconcileSettings(true);
     this.#loop.notifyReconciled();
-    return this.view.errors;
+    return this.state.errors;
   }
 
   /**

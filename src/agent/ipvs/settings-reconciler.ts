@@ -56,6 +56,8 @@ export interface SettingsReconcilerOptions {
 }
 
 export class SettingsReconciler {
+  /** The result of {@link hasMarks} at the last tick or change. */
+  hadMarks = false;
   readonly #options: SettingsReconcilerOptions;
   readonly #settings: IpvsSettings;
   readonly #mutex = createSemaphore(1);
@@ -123,7 +125,8 @@ export class SettingsReconciler {
     isUrgent: boolean,
   ): Promise<void> {
     const { clock, journal, retryMs } = this.#options;
-    const areMarksStale = this.#relayMarkError === null && !this.#settings.hasMarks(config, relayMarks);
+    this.hadMarks = this.#settings.hasMarks(config, relayMarks);
+    const areMarksStale = this.#relayMarkError === null && !this.hadMarks;
     if (areMarksStale) this.#dueMs = Math.min(this.#dueMs, clock.now() + RELAY_MARKS_DELAY_MS);
     if (!isUrgent && !this.#isCheckRequested && clock.now() < this.#dueMs) return;
     this.#isCheckRequested = false;
@@ -138,6 +141,7 @@ export class SettingsReconciler {
       journal.log('warning', 'ipvs.sync_filter_failed', `${this.#settings.echoError}; ${ECHO_CONSEQUENCE}`);
     for (const error of errors) if (!this.#errors.includes(error)) journal.log('error', 'ipvs.settings_failed', error);
     this.#errors = errors;
+    this.hadMarks = this.#settings.hasMarks(config, relayMarks);
     this.#logRelayMarkError(this.#settings.relayMarkError);
     this.#dueMs = clock.now() + (errors.length === 0 ? chooseInterval(config, clock.now() - startMs) : retryMs);
   }

@@ -3,13 +3,13 @@
  * removes them when they expire.
  */
 
-import type { Config } from '../../model/config/config.ts';
 import { findDrainObjections, withOverriddenWeights } from '../../model/config/drain-policy.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../model/status/drain.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { consumeReplacedConfig } from '../config/replaced-config.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import { isSameOverrideTarget, type Override, type OverrideTarget } from '../ipvs/table/weight-override.ts';
 import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import { HttpError } from '../runtime/http-error.ts';
@@ -18,7 +18,7 @@ import type { OverrideStore } from './override-store.ts';
 
 export interface OverrideManagerOptions extends Runtime {
   readonly store: OverrideStore;
-  readonly config: () => Config | null;
+  readonly view: AgentView;
   /**
    * Updates the kernel's IPVS table to match the configuration and the overrides, and resolves when the update is done.
    */
@@ -54,7 +54,9 @@ export class OverrideManager {
 
   /** Returns the reasons why the drain would be unsafe on this director, one message each. */
   findDrainObjections(realservers: readonly string[], services: readonly string[] | null, state: AgentState): string[] {
-    const affected = (this.#options.config()?.services ?? []).filter(({ name }) => services?.includes(name) ?? true);
+    const affected = (this.#options.view.stored?.config.services ?? []).filter(
+      ({ name }) => services?.includes(name) ?? true,
+    );
     const getNewlyDrained = ({ name }: { readonly name: string }): Set<string> =>
       new Set(realservers.filter((realserver) => findActiveDrain(state, realserver, name) === undefined));
     return affected.flatMap((config) =>
@@ -137,7 +139,7 @@ export class OverrideManager {
    */
   #listTargets(realservers: readonly string[], services: readonly (string | null)[] | null): OverrideTarget[] {
     const getServiceNames = (realserver: string): string[] =>
-      (this.#options.config()?.services ?? [])
+      (this.#options.view.stored?.config.services ?? [])
         .filter((service) => service.realservers.some(({ name }) => name === realserver))
         .map(({ name }) => name);
     return realservers.flatMap((realserver) =>
@@ -146,7 +148,7 @@ export class OverrideManager {
   }
 
   #assertConfigured(realserver: string, service: string | null): void {
-    const services = this.#options.config()?.services ?? [];
+    const services = this.#options.view.stored?.config.services ?? [];
     if (service !== null && !services.some(({ name }) => name === service)) {
       throw new HttpError('unknown_service', `the active configuration has no service named ${service}`);
     }

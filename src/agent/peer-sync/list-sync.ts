@@ -24,7 +24,7 @@ export type ListBatch = Pick<PeerSyncMessage, 'entries' | 'blocks'>;
 export interface ListSyncOptions {
   readonly clock: Clock;
   readonly overrides: Pick<OverrideStore, 'overrideSet' | 'getOverrideSetFor' | 'knownConfigs'>;
-  readonly blocks: Pick<BlockManager, 'records' | 'digest' | 'isPending' | 'mergeFromPeer'>;
+  readonly blocks: Pick<BlockManager, 'records' | 'digest' | 'mergeFromPeer'>;
   /** @param configHash - the configuration whose realserver and service names `remote` uses */
   readonly mergeOverrides: (remote: OverrideSet, from: string, configHash: string) => void;
 }

@@ -65,16 +65,24 @@ export function findNewerPeer(
   return newest.generation > generation ? newest : null;
 }
 
+/** Returns a peer whose newer configuration no longer lists this director. */
+export function findRemovingPeer(generation: number, peers: readonly Peer[]): Peer | undefined {
+  return peers.find(({ lastMessage }) => lastMessage?.isRecipientRemoved && lastMessage.generation > generation);
+}
+
 /** Returns a live peer that reports being MASTER of a virtual router with one of these VIPs. */
-export function findMasterPeer(
-  vips: readonly string[],
-  peers: readonly Peer[],
-  sinceMs: number,
-  nowMs: number,
-): Peer | undefined {
-  return peers.find(
-    (peer) => !isSilent(peer, sinceMs, nowMs) && peer.lastMessage?.masters.some((address) => vips.includes(address)),
-  );
+export function findMasterPeer(vips: readonly string[], peers: readonly Peer[], nowMs: number): Peer | undefined {
+  return peers.find((peer) => peer.lastMessage?.masters.some((vip) => vips.includes(vip)) && !isSilent(peer, 0, nowMs));
+}
+
+/** Whether a peer reports that it is MASTER for these VIPs, and that it relays none of their connections. */
+export function hasRelayEnded(vips: readonly string[], peers: readonly Peer[], nowMs: number): boolean {
+  const relayed = findMasterPeer(vips, peers, nowMs)?.lastMessage?.relayedVips;
+  return relayed !== undefined && !relayed.some((vip) => vips.includes(vip));
+}
+
+export function hasConfig({ lastMessage }: Peer, config: Pick<LocalState, 'generation' | 'hash'>): boolean {
+  return lastMessage?.generation === config.generation && lastMessage.hash === config.hash;
 }
 
 /** After this long without a message, two are missing in a row, and connection sync messages may be lost too. */
@@ -96,13 +104,8 @@ export function hasDifferentBlocks({ lastMessage }: Peer, blockDigest: string): 
 
 /** True if the peer has the same configuration, overrides and blocks as this director. */
 export function isInSync(peer: Peer, local: LocalState): boolean {
-  const { lastMessage } = peer;
   return (
-    lastMessage !== null &&
-    lastMessage.generation === local.generation &&
-    lastMessage.hash === local.hash &&
-    lastMessage.digest === local.digest &&
-    !hasDifferentBlocks(peer, local.blockDigest)
+    hasConfig(peer, local) && peer.lastMessage?.digest === local.digest && !hasDifferentBlocks(peer, local.blockDigest)
   );
 }
 

@@ -4,24 +4,18 @@
  */
 
 import type { Address } from '../../model/address.ts';
-import {
-  listPeerSyncEndpoints,
-  type PeerSyncEndpoint,
-  WAIT_FOR_PEERS_MS,
-} from '../../model/config/peer-sync-settings.ts';
+import { listPeerSyncEndpoints, type PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
-import { findHealthierPeer, type HealthierPeerQuery } from './healthier-peer.ts';
 import { concealHashes, revealHashes } from './keyed-config-hash.ts';
 import type { ListBatch, ListSyncOptions } from './list-sync.ts';
 import { ListSync } from './list-sync.ts';
-import { buildOutdatedHolds, findRemovingPeer } from './outdated-config-hold.ts';
-import { type PeerMasterStatus, PeerMasters } from './peer-masters.ts';
+import { PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
 import { PeerReceiver, parseMessage } from './peer-receiver.ts';
-import { findMasterPeer, getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
 import type { SignedTransportOptions } from './signed-transport.ts';
 import { SignedTransport } from './signed-transport.ts';
 
@@ -103,53 +97,17 @@ export class PeerSync {
     this.#evaluate();
   }
 
-  /** Returns the current holds. Each hold is a reason why this director may not become MASTER. */
-  holds(): Hold[] {
-    const startupReason = this.#getStartupHoldReason();
-    if (startupReason === null || this.#startMs === null) return this.#getOutdatedHolds();
-    const startupHold = {
-      instance: null,
-      reason: startupReason,
-      untilMs: this.#startMs + WAIT_FOR_PEERS_MS,
-      endsAlone: false,
+  get view(): AgentView['peers'] {
+    const all = this.#transport.hasKey ? this.#receiver.peers : [];
+    const nowMs = this.#options.clock.now();
+    return {
+      confirmed: this.#stored,
+      all,
+      withOtherLists: all.filter((peer) => this.#lists.differsFrom(peer)),
+      startedMs: this.#startMs,
+      outdated: this.#monitor.outdatedConfig,
+      getMasterStatus: (vips) => this.#peerMasters.getStatus(vips, all, nowMs),
     };
-    return [startupHold, ...this.#getOutdatedHolds()];
-  }
-
-  #getOutdatedHolds(): Hold[] {
-    const { outdatedConfig } = this.#monitor;
-    const { config, self } = this.#stored ?? {};
-    if (outdatedConfig === null || config === undefined) return [];
-    const instances = config.instances.filter(({ speakers }) => speakers.some(({ director }) => director === self));
-    const { peers } = this.#receiver;
-    const removedBy = findRemovingPeer(this.#stored?.generation ?? 0, peers)?.director;
-    return buildOutdatedHolds({ ...outdatedConfig, ...this.#getTimes(), removedBy, instances, peers });
-  }
-
-  /** Returns whether a peer is MASTER of a virtual router with one of these VIPs. */
-  getPeerMasterStatus(vips: readonly string[]): PeerMasterStatus {
-    return this.#peerMasters.getStatus(vips, this.#receiver.peers, this.#getTimes().nowMs);
-  }
-
-  /** Whether a peer reports that it is MASTER for these VIPs, and that it relays none of their connections. */
-  hasRelayEnded(vips: readonly string[]): boolean {
-    const { sinceMs, nowMs } = this.#getTimes();
-    const relayed = findMasterPeer(vips, this.#receiver.peers, sinceMs, nowMs)?.lastMessage?.relayedVips;
-    return relayed !== undefined && !relayed.some((vip) => vips.includes(vip));
-  }
-
-  /** True if the peer has reported exactly this configuration. */
-  peerHasConfig(director: string, { generation, hash }: Pick<StoredConfig, 'generation' | 'hash'>): boolean {
-    const lastMessage = this.#receiver.peers.find((peer) => peer.director === director)?.lastMessage;
-    return lastMessage?.generation === generation && lastMessage.hash === hash;
-  }
-
-  /**
-   * Returns a peer that has recently reported all services of the queried VRRP instances as healthy, or null if there
-   * is none.
-   */
-  findHealthierPeer(query: HealthierPeerQuery): string | null {
-    return findHealthierPeer(this.#receiver.peers, query, this.#getTimes().nowMs);
   }
 
   /** True if any peer has stopped sending messages, or has a different configuration or different overrides. */
@@ -169,18 +127,9 @@ export class PeerSync {
     return this.#receiver.peers.some(({ lastMessage }) => lastMessage?.isBusy);
   }
 
-  /** The peers with their last messages. Empty without a key, because none could be heard. */
-  get contacts(): readonly Peer[] {
-    return this.#transport.hasKey ? this.#receiver.peers : [];
-  }
-
   /** The cluster's shared keys, newest first. */
   get keys(): readonly Uint8Array[] {
     return this.#transport.keys;
-  }
-
-  get outdatedConfig(): PeerMonitor['outdatedConfig'] {
-    return this.#monitor.outdatedConfig;
   }
 
   /**
@@ -246,11 +195,6 @@ export class PeerSync {
     };
   }
 
-  /** Whether the peer's overrides or blocks differ from those of this director. */
-  hasDifferentLists(peer: Peer): boolean {
-    return this.#lists.differsFrom(peer);
-  }
-
   /**
    * Returns the hash of the configuration whose names the messages to a peer use. That is the peer's configuration if
    * this director has had it, so that a peer that has not been updated yet needs to know nothing about a rename.
@@ -258,20 +202,6 @@ export class PeerSync {
   #chooseNames({ lastMessage }: Peer): string {
     const isKnown = lastMessage !== null && this.#options.overrides.knownConfigs.includes(lastMessage.hash);
     return isKnown ? lastMessage.hash : (this.#stored?.hash ?? '');
-  }
-
-  /**
-   * Returns a description of the peer message that a starting director must receive before it may become MASTER, or
-   * null if it need not wait. Without the cluster's shared key there is no wait, because no message could be verified.
-   */
-  #getStartupHoldReason(): string | null {
-    const peers = this.#receiver.peers;
-    const isOver = this.#startMs === null || this.#options.clock.now() >= this.#startMs + WAIT_FOR_PEERS_MS;
-    if (isOver || peers.length === 0 || !this.#transport.hasKey) return null;
-    const isAnswered = peers.some(({ lastMessage }) => lastMessage !== null);
-    if (isAnswered && !peers.some((peer) => this.hasDifferentLists(peer)))
-      return this.#options.blocks.isPending ? 'the firewall rules for blocked clients' : null;
-    return `a peer sync message from ${peers.map(({ director }) => director).join(' or ')}`;
   }
 
   #sendToPeer(peer: Peer): void {
@@ -324,7 +254,7 @@ export class PeerSync {
   /** Replies immediately to a peer that has just started or has different overrides or blocks. */
   #reply(peer: Peer, hasRestarted: boolean): void {
     const agoMs = this.#options.clock.now() - (this.#lastSentMs.get(peer.director) ?? 0);
-    if (hasRestarted || (this.hasDifferentLists(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
+    if (hasRestarted || (this.#lists.differsFrom(peer) && agoMs >= MIN_REPLY_INTERVAL_MS)) this.#sendToPeer(peer);
   }
 
   #evaluate(): void {

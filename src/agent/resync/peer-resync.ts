@@ -20,6 +20,8 @@ export interface Attempt {
 export interface PeerResyncOptions {
   readonly clock: Clock;
   readonly journal: Journal;
+  /** Whether this director is ready for the entries. A due resync is pending from that moment, even before an update. */
+  readonly canLoad: () => boolean;
   /** @throws Error */
   readonly copy: (peer: Peer, attempt: Attempt) => Promise<void>;
   readonly onEnd: () => void;
@@ -29,7 +31,6 @@ export class PeerResync {
   readonly #options: PeerResyncOptions;
   readonly #createdMs: number;
   #peer: Peer;
-  #canLoad = false;
   #isDue = true;
   #running: AbortController | null = null;
   #outcome: 'complete' | 'incomplete' | null = null;
@@ -67,12 +68,10 @@ export class PeerResync {
     this.#running?.abort('interrupted');
   }
 
-  /** @param canLoad - whether this director is ready for the entries */
-  update(peer: Peer, canLoad: boolean): void {
+  update(peer: Peer): void {
     const [before, after] = [this.#peer.lastMessage, peer.lastMessage];
     if (before !== null && after !== null && after.atMs - before.atMs >= CONTACT_TIMEOUT_MS) this.request();
     this.#peer = peer;
-    this.#canLoad = canLoad;
     const isTime = this.#isDue && this.#running === null && (after?.atMs ?? 0) >= this.#retryAtMs;
     if (isTime && this.#findObstacle() === null) void this.#run();
   }
@@ -85,7 +84,7 @@ export class PeerResync {
     const obstacle = this.#findObstacle();
     if (obstacle === null)
       return hasFailed ? { state: 'failed', problem: this.#problem } : { state: 'pending', problem: null };
-    const isStarting = this.#peer.lastMessage === null || !this.#canLoad;
+    const isStarting = this.#peer.lastMessage === null || !this.#options.canLoad();
     return isStarting && this.#options.clock.now() - this.#createdMs < CONTACT_TIMEOUT_MS
       ? { state: 'pending', problem: null }
       : { state: 'unavailable', problem: obstacle };
@@ -94,7 +93,7 @@ export class PeerResync {
   #findObstacle(): string | null {
     if (!isInContact(this.#peer, this.#options.clock.now())) return 'no peer sync messages arrive from its agent';
     if (!this.#peer.lastMessage?.offersResync) return 'its agent is older than 0.14.0, or cannot open its TCP port';
-    return this.#canLoad ? null : 'the sync daemon or the VRRP process of this director is not running';
+    return this.#options.canLoad() ? null : 'the sync daemon or the VRRP process of this director is not running';
   }
 
   async #run(): Promise<void> {

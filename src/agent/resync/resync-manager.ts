@@ -10,13 +10,13 @@ import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../model/config/peer-s
 import type { ResyncState } from '../../model/status/agent-state.ts';
 import { formatResync, isUnderWay, RESYNC_LIMIT_MS } from '../../model/status/resync.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state.ts';
 import type { Journal } from '../runtime/journal.ts';
-import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { IpvsTimeouts, ServiceEntry } from '../wire/ipvs.ts';
+import type { IpvsTimeouts } from '../wire/ipvs.ts';
 import { Channel } from './channel.ts';
 import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
 import { selectEntries } from './offered-entries.ts';
@@ -32,15 +32,10 @@ export interface ResyncManagerOptions {
   readonly journal: Journal;
   readonly resyncTransport: ResyncTransport;
   readonly connectionTable: ConnectionTableAccess;
-  readonly peers: () => readonly Peer[];
+  readonly view: AgentView;
   readonly keys: () => readonly Uint8Array[];
-  readonly reports: () => readonly InstanceReport[];
   readonly relayedVips: () => readonly string[];
-  /** The IPVS table at the last reconciliation. */
-  readonly table: () => readonly ServiceEntry[];
   readonly readTimeouts: () => Promise<IpvsTimeouts>;
-  /** Whether the receiving sync daemon runs, and the VRRP roles are known. */
-  readonly canLoad: () => boolean;
   /** Called when a resync has ended. */
   readonly onChange: () => void;
 }
@@ -63,7 +58,7 @@ export class ResyncManager {
     this.#options = options;
     this.#listener = options.resyncTransport.createListener({
       keys: options.keys,
-      isPeer: (source) => options.peers().some(({ address }) => address === source),
+      isPeer: (source) => options.view.peers.all.some(({ address }) => address === source),
       onStream: (stream, source) => void this.#serve(new Channel(options.clock, stream), source),
     });
   }
@@ -84,9 +79,10 @@ export class ResyncManager {
 
   /** Starts the resyncs that are due. Call this at every peer sync message, and about once a second. */
   update(): void {
-    const { clock, journal, canLoad, onChange } = this.#options;
-    const peers = this.#setup === null ? [] : this.#options.peers();
+    const { clock, journal, onChange } = this.#options;
+    const peers = this.#setup === null ? [] : this.#options.view.peers.all;
     this.#listener.bind(peers.length === 0 ? undefined : this.#setup?.address);
+    const canLoad = (): boolean => this.#canLoad();
     const before = this.#resyncs;
     this.#resyncs = new Map();
     for (const peer of peers) {
@@ -96,11 +92,17 @@ export class ResyncManager {
       };
       const resync =
         before.get(peer.director) ??
-        new PeerResync(peer, { clock, journal, copy: (...given) => this.#copy(...given), onEnd });
+        new PeerResync(peer, { clock, journal, canLoad, copy: (...given) => this.#copy(...given), onEnd });
       this.#resyncs.set(peer.director, resync);
-      resync.update(peer, canLoad());
+      resync.update(peer);
     }
     for (const [director, resync] of before) if (!this.#resyncs.has(director)) resync.interrupt();
+  }
+
+  /** Whether the receiving sync daemon runs, and the VRRP roles are known. */
+  #canLoad(): boolean {
+    const { table, vrrp, stored } = this.#options.view;
+    return table.hearsSync && (vrrp.hasReported || stored?.config.instances.length === 0);
   }
 
   /** Copies the tables of all peers again. */
@@ -121,10 +123,12 @@ export class ResyncManager {
 
   /** The old MASTER's kernel holds back its last sync message for up to 3 s, and no relay saves a NAT connection. */
   #needsLastEntries(): boolean {
-    const { clock, peers, table } = this.#options;
-    const isPlanned = peers().every((peer) => isInContact(peer, clock.now()));
+    const { clock, view } = this.#options;
+    const isPlanned = view.peers.all.every((peer) => isInContact(peer, clock.now()));
     return (
-      isPlanned && !this.#setup?.config.services.every(canRelayConnections) && countEntries(table()) <= SMALL_TABLE
+      isPlanned &&
+      !this.#setup?.config.services.every(canRelayConnections) &&
+      countEntries(view.table.entries) <= SMALL_TABLE
     );
   }
 
@@ -142,10 +146,10 @@ export class ResyncManager {
   }
 
   get alarms(): string[] {
-    const { clock, peers } = this.#options;
+    const { clock, view } = this.#options;
     const { problem } = this.#listener;
     // Without contact, peer sync has an alarm for the same cause.
-    const isClosed = problem !== null && peers().some((peer) => isInContact(peer, clock.now()));
+    const isClosed = problem !== null && view.peers.all.some((peer) => isInContact(peer, clock.now()));
     return [
       ...(isClosed
         ? [
@@ -187,13 +191,14 @@ export class ResyncManager {
   }
 
   async #serve(channel: Channel, source: Address): Promise<void> {
-    const { clock, connectionTable, table, readTimeouts, peers, reports, relayedVips } = this.#options;
+    const { clock, connectionTable, view, readTimeouts, relayedVips } = this.#options;
+    const table = () => view.table.entries;
     const config = this.#setup?.config;
     this.#served.get(source)?.close();
     this.#served.set(source, channel);
     const getRoles = () => ({
-      reports: reports(),
-      peerMasters: listPeerMasters(peers(), clock.now()),
+      reports: view.vrrp.instances,
+      peerMasters: listPeerMasters(view.peers.all, clock.now()),
       relayedVips: relayedVips(),
     });
     if (config !== undefined) {

@@ -8,6 +8,7 @@ import { FakeAnnouncementNetwork } from '../kernel/fakes/fake-announcement-netwo
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 
 const VIP = '10.9.0.1';
 
@@ -41,18 +42,24 @@ function start({
   const seen = {
     delayMs: 0,
     isConfigured: true,
-    hasTableErrors: false,
+    errorsSinceMs: null,
     hasFirstResults: true,
     hearsSync: true,
     isResyncing: false,
     ...own,
   };
-  const observe = () => ({
-    reachability: new Map([['http', 'well']]),
-    hasLostQuorum: () => false,
-    hasOtherDrains: () => false,
-    peers: [{ director: 'lb2', lastMessage: { atMs: clock.now(), ...message } }],
-    ...seen,
+  const stored = buildConfig(keys);
+  const view = createLiveView(() => {
+    const { hasLostQuorum = () => false, hasOtherDrains = () => false, errorsSinceMs, hearsSync } = seen;
+    const all = [{ director: 'lb2', lastMessage: { atMs: clock.now(), ...message } }];
+    return {
+      nowMs: clock.now(),
+      stored,
+      checks: { overdueMs: seen.delayMs, awaitsFirstResults: !seen.hasFirstResults, hasLostQuorum },
+      table: { hasMarks: seen.isConfigured, errorsSinceMs, hearsSync },
+      peers: { all, withOtherLists: all.filter(hasOtherDrains) },
+      resync: { isUnderWay: seen.isResyncing },
+    };
   });
   const journal = new Journal(
     () => {},
@@ -65,12 +72,12 @@ function start({
     stateFolder,
     announcementNetwork: network,
     bird: { close() {} },
-    observe,
+    view,
     createDigester: () => () => '',
     onChange() {},
   });
   onTestFinished(() => announcer.stop(false));
-  announcer.configure(buildConfig(keys));
+  announcer.configure(stored);
   const after = (ms) => {
     clock.advance(ms);
     const { state, reason } = announcer.state.announcements[0];
@@ -145,7 +152,7 @@ it('keeps only the last-resort route after a stop, and while the health checks a
 it('removes both routes after lasting table errors, and tells the peers at once', () => {
   const { announcer, network, seen, after } = start();
   after(2_000);
-  seen.hasTableErrors = true;
+  seen.errorsSinceMs = 3_000;
   expect([after(5_000), announcer.degradedVips]).toEqual(['announced', [VIP]]);
   expect([after(6_000), network.on('lvs0'), network.on('lvs1')]).toEqual([expect.stringMatching(/^withdrawn/), {}, {}]);
 });

@@ -188,3 +188,18 @@ describe('a faulty probe', () => {
     expect(run.started()).toBe(2);
   });
 });
+
+it('knows whether results are missing or all checks fail, as probes come and go', async () => {
+  const { clock, prober, plan, pass } = startProber(2);
+  const read = () => [prober.awaitsFirstResults, prober.failsAll];
+  expect(read()).toEqual([true, true]);
+  for (let second = 0; second < 5; second++) {
+    clock.advance(1_000);
+    await pass();
+  }
+  expect(read()).toEqual([false, false]);
+  prober.stop();
+  expect(read()).toEqual([false, false]);
+  prober.configure(plan, () => ({ verdict: 'down', weight: null, forMs: 0 }));
+  expect(read()).toEqual([false, true]);
+});

@@ -1,15 +1,16 @@
 /** Tests automatic step-down with two directors, for any combination of reachability and any message timing. */
+
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { Reachability } from '../../../src/agent/checks/health/realserver-reachability.ts';
-import { AutomaticStepDown } from '../../../src/agent/failover/automatic-step-down.ts';
-import { findHealthierPeer } from '../../../src/agent/peer-sync/healthier-peer.ts';
+import { RoleKeeper } from '../../../src/agent/failover/role-keeper.ts';
 import type { Peer, PeerMessage } from '../../../src/agent/peer-sync/peer-state.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { parseAddress } from '../../../src/model/address.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 /** Number of evaluations, one per second. It exceeds the 3 s for which a peer message counts. */
@@ -31,7 +32,7 @@ class Pair {
   second(isLost = false): void {
     this.clock.advance(1_000);
     for (const director of this.both) if (!isLost) director.broadcast();
-    for (const director of this.both) director.stepDown.evaluate();
+    for (const director of this.both) director.roles.updateStepDown();
   }
 
   seconds(count: number): void {
@@ -41,7 +42,7 @@ class Pair {
   /** Moves the MASTER role if the MASTER is stepping down and the other director is not held. */
   handOver(): void {
     const [master, backup] = this.lb1.state === 'MASTER' ? [this.lb1, this.lb2] : [this.lb2, this.lb1];
-    const isHeld = backup.stepDown.deferrals.length > 0;
+    const isHeld = backup.roles.deferrals.length > 0;
     if (master.isSteppingDown && !isHeld) [master.state, backup.state] = ['BACKUP', 'MASTER'];
     for (const director of this.both) director.isSteppingDown = false;
   }
@@ -53,11 +54,11 @@ class Director {
   isSteppingDown = false;
   stepDowns = 0;
   lastCause: string | undefined;
-  hasTableErrors = false;
+  errorsSinceMs = null;
   /** Simulates an older release, which does not report reachability. */
   isOld = false;
   readonly lines: string[] = [];
-  readonly stepDown: AutomaticStepDown;
+  readonly roles: RoleKeeper;
   #lastMessage: PeerMessage | null = null;
   #failed = 0;
   readonly #clock: FakeClock;
@@ -67,23 +68,28 @@ class Director {
     const stored = storedConfig(webTopology({ ports: [1, 2] }), { self });
     this.#clock = clock;
     this.#other = other;
-    this.stepDown = new AutomaticStepDown({
+    this.roles = new RoleKeeper({
       clock,
       journal: new Journal(
         (line) => this.lines.push(line),
         () => clock.wall(),
       ),
-      stored: () => stored,
-      getReachability: () => new Map([['http', this.reachability]]),
-      hasTableErrors: () => this.hasTableErrors,
-      findHealthierPeer: (query) => findHealthierPeer([this.#peer(self === 'lb1' ? 'lb2' : 'lb1')], query, clock.now()),
-      reports: () => [instanceReport({ name: 'public', state: this.state })],
-      onReachabilityChange: () => {},
-      send: ({ cause }) => {
-        this.lastCause = cause;
-        this.isSteppingDown = true;
-        this.stepDowns++;
-        return true;
+      firewall: {},
+      view: createLiveView(() => ({
+        nowMs: clock.now(),
+        stored,
+        checks: { getReachability: () => this.reachability },
+        table: { errorsSinceMs: this.errorsSinceMs },
+        peers: { all: [this.#peer(self === 'lb1' ? 'lb2' : 'lb1')] },
+        vrrp: { instances: [instanceReport({ name: 'public', state: this.state })] },
+      })),
+      onChange: () => {},
+      vrrpClient: {
+        send: ({ cause }) => {
+          this.lastCause = cause;
+          this.isSteppingDown = true;
+          this.stepDowns++;
+        },
       },
     });
   }
@@ -96,7 +102,7 @@ class Director {
 
   broadcast(change: Partial<PeerMessage> = {}): void {
     const rest = { hash: 'hash-1', digest: '', generation: 1, startedAt: 1, counter: 1, sentAt: 1, masters: [] };
-    const degradedVips = this.isOld ? null : this.stepDown.degradedVips;
+    const degradedVips = this.isOld ? null : this.roles.degradedVips;
     this.#other().#lastMessage = { ...rest, degradedVips, atMs: this.#clock.now(), ...change };
   }
 
@@ -111,7 +117,7 @@ describe('a director whose checks fail', () => {
     const { lb1, lb2 } = pair;
     lb1.reachability = 'failing';
     pair.seconds(2);
-    expect([lb1.isSteppingDown, lb1.stepDown.deferrals, lb2.isSteppingDown, lb2.stepDown.deferrals]).toMatchObject([
+    expect([lb1.isSteppingDown, lb1.roles.deferrals, lb2.isSteppingDown, lb2.roles.deferrals]).toMatchObject([
       true,
       [{ instance: 'public', reason: 'the checks of service http to pass here as they do on lb2' }],
       false,
@@ -123,10 +129,10 @@ describe('a director whose checks fail', () => {
     expect(lb1.lastCause).toBe('automatic failover: checks failed on lb1 and passed on lb2');
     pair.handOver();
     pair.seconds(60);
-    expect([lb1.stepDowns, lb2.stepDowns, lb1.stepDown.deferrals.length]).toEqual([1, 0, 1]);
+    expect([lb1.stepDowns, lb2.stepDowns, lb1.roles.deferrals.length]).toEqual([1, 0, 1]);
     lb1.reachability = 'well';
     pair.second();
-    expect(lb1.stepDown.deferrals).toEqual([]);
+    expect(lb1.roles.deferrals).toEqual([]);
   });
 
   it('stays MASTER if the peer is also unhealthy, runs an older release, has another configuration or is silent', () => {
@@ -135,10 +141,10 @@ describe('a director whose checks fail', () => {
       change(pair);
       for (let second = 0; second < 30; second++) {
         pair.clock.advance(1_000);
-        pair.lb2.stepDown.evaluate();
+        pair.lb2.roles.updateStepDown();
         pair.lb2.broadcast(messageOverrides);
         pair.lb1.reachability = 'failing';
-        pair.lb1.stepDown.evaluate();
+        pair.lb1.roles.updateStepDown();
       }
       return pair.lb1.stepDowns;
     };
@@ -161,7 +167,7 @@ describe('a director whose checks fail', () => {
     pair.seconds(15);
     pair.lb2.reachability = 'well';
     pair.seconds(3);
-    expect([pair.lb1.stepDowns, pair.lb1.stepDown.deferrals]).toEqual([0, []]);
+    expect([pair.lb1.stepDowns, pair.lb1.roles.deferrals]).toEqual([0, []]);
     pair.seconds(5);
     expect(pair.lb1.stepDowns).toBe(1);
   });
@@ -181,10 +187,10 @@ describe('a director whose checks fail', () => {
 
   it('steps down in the same way if its IPVS table has lasting errors, unless the peer has them too', () => {
     const pair = new Pair();
-    for (const director of pair.both) director.hasTableErrors = true;
+    for (const director of pair.both) director.errorsSinceMs = pair.clock.now();
     pair.seconds(30);
     expect(pair.lb1.stepDowns).toBe(0);
-    pair.lb2.hasTableErrors = false;
+    pair.lb2.errorsSinceMs = null;
     pair.seconds(10);
     expect(pair.lb1.lastCause).toBe('automatic failover: the IPVS table could not be programmed on lb1');
   });
@@ -207,7 +213,7 @@ describe('a director whose checks fail', () => {
             pair.lb2.observe(lb2);
             pair.second(isLost && second % 3 > 0);
             expect(pair.lb1.isSteppingDown && pair.lb2.isSteppingDown).toBe(false);
-            expect(pair.both.filter(({ stepDown }) => stepDown.deferrals.length > 0).length).toBeLessThan(2);
+            expect(pair.both.filter(({ roles }) => roles.deferrals.length > 0).length).toBeLessThan(2);
             pair.handOver();
           }
         }

@@ -7,10 +7,11 @@ import { readHmacState } from '../../../src/agent/config/hmac-state-file.ts';
 import { KeyRotator } from '../../../src/agent/failover/hmac-key-rotation.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts';
-import type { InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import type { ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { InstanceConfig } from '../../../src/model/config/vrrp-instance.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 import { address, configuration, instance } from '../vrrp/protocol/config-fixtures.ts';
 
 const key = (number: number): string => `${number} hex:${'0a'.repeat(32)}`;
@@ -33,6 +34,10 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const paths = () => ({ hmacState: join(folder, 'hmac.json'), lastGood: join(folder, 'last-good.json') });
+const toPeer = (text: string) => {
+  const [director, generation] = text.split(' ');
+  return { director, lastMessage: { generation: Number(generation), hash: 'h' } };
+};
 const createRotation = (): KeyRotator =>
   new KeyRotator({
     ...createRuntime(),
@@ -42,8 +47,10 @@ const createRotation = (): KeyRotator =>
       (line) => lines.push(line),
       () => clock.wall(),
     ),
-    peerHasConfig: (director, { generation }) => upToDatePeers.has(`${director} ${generation}`),
-    reports: () => [{ name: 'public', hmac: { formerAt } } as InstanceReport],
+    view: createLiveView(() => ({
+      peers: { all: [...upToDatePeers].map(toPeer) },
+      vrrp: { instances: [{ name: 'public', hmac: { formerAt } }] },
+    })),
     send: (message) => sent.push(message),
   });
 const config = (generation: number, vrrpInstance: InstanceConfig): StoredConfig => ({

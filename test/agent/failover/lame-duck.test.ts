@@ -1,8 +1,10 @@
 /** Tests when an old MASTER stops serving, while the new MASTER keeps syncing entries to it. */
+
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { LameDuck } from '../../../src/agent/failover/lame-duck.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 
 const entry = (clientPort: number, more = {}) => ({
   protocol: 'tcp',
@@ -20,7 +22,11 @@ async function findEnd({ own, packetsUntil = 0, relayUntil = Infinity, top = '' 
   const lameDuck = new LameDuck('public', {
     clock: { now: () => second * 1000 },
     listConnections: async () => own(second)?.concat(entry(1_000 + second, { isSynced: true })) ?? null,
-    hasRelayEnded: () => second >= relayUntil,
+    view: createLiveView(() => {
+      const masters = ['10.77.1.100'];
+      const lastMessage = { atMs: second * 1000, masters, relayedVips: second >= relayUntil ? [] : masters };
+      return { peers: { all: [{ lastMessage }] } };
+    }),
   });
   for (; second < 600; second++) {
     const destinations = [{ active: 5, inactive: 100, stats: { inPackets: Math.min(second, packetsUntil) } }];

@@ -1,14 +1,16 @@
 /** Tests when a MASTER stops refusing clients. */
+
 import { setImmediate as settle } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { RefusalGuard } from '../../../src/agent/failover/refusal-guard.ts';
+import { RoleKeeper } from '../../../src/agent/failover/role-keeper.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 const CUT_OFF = { isUnproven: true, failsAllChecks: true };
-const { config } = storedConfig(`
+const stored = storedConfig(`
 cluster: test
 directors:
   lb1: { dip: { eth1: 10.77.1.11, eth2: 10.77.2.11 } }
@@ -29,29 +31,34 @@ services:
 
 function createDirector() {
   const [world, firewall, log] = [{ nowMs: 0, state: 'MASTER', failsAllChecks: false }, new FakeFirewall(), []];
-  const guard = new RefusalGuard({
+  const guard = new RoleKeeper({
     clock: { now: () => world.nowMs },
     journal: { log: (_level, code) => log.push(code) },
     firewall,
-    config: () => config,
-    reports: () => [
-      instanceReport({
-        vips: [VIP],
-        advertIntervalMs: 1_000,
-        state: world.state,
-        lameDuckUntil: world.lameDuckUntil,
-      }),
-      instanceReport({ name: 'proven', state: 'MASTER', vips: ['10.77.1.200'] }),
-    ],
-    isUnproven: (name) => name !== 'proven' && world.isUnproven,
-    failsAllChecks: () => world.failsAllChecks,
+    view: createLiveView(() => ({
+      nowMs: world.nowMs,
+      stored,
+      checks: { failsAll: world.failsAllChecks },
+      vrrp: {
+        instances: [
+          instanceReport({
+            vips: [VIP],
+            advertIntervalMs: 1_000,
+            state: world.state,
+            lameDuckUntil: world.lameDuckUntil,
+          }),
+          instanceReport({ name: 'proven', state: 'MASTER', vips: ['10.77.1.200'] }),
+        ],
+        unproven: new Set(world.isUnproven ? ['public'] : []),
+      },
+    })),
   });
   /** Changes the world, and returns the guarded VIPs after some seconds. */
   const run = async (seconds, changes = {}) => {
     Object.assign(world, changes);
     for (let second = 0; second < seconds; second++) {
       world.nowMs += 1_000;
-      guard.update();
+      guard.updateGuard();
       await settle();
     }
     return [...new Set(firewall.refusalRules.map(({ vip }) => vip))];

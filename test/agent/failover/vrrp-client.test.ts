@@ -11,7 +11,7 @@ it("does not take the supervisor's own delay for silence of the VRRP process", a
   const client = new VrrpClient({
     connectVrrp: () => createConnection(fixture.vrrpSocket),
     clock,
-    getInitialMessages: () => [],
+    onConnect: () => {},
     onAlive: (isAlive) => changes.push(isAlive),
   });
   onTestFinished(() => fixture.end());

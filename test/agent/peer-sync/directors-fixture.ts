@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BlockManager } from '../../../src/agent/blocks/block-manager.ts';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
+import { decideHolds } from '../../../src/agent/decisions/holds.ts';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import type { Clock } from '../../../src/agent/kernel/clock.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
@@ -18,6 +19,7 @@ import { FakeDatagrams } from '../kernel/fakes/fake-datagrams.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { createView } from '../view-fixture.ts';
 
 export const ADDRESSES: Readonly<Record<string, string>> = { lb1: '10.77.1.11', lb2: '10.77.1.12' };
 
@@ -62,11 +64,13 @@ export class Director {
   relayedVips: string[] = [];
   isBusy = false;
   degradedVips: string[] = [];
+  readonly #clock: Clock;
   readonly #folder: string;
   readonly #wall: () => number;
 
   /** @param wallMs - how far this director's wall clock is ahead */
   constructor({ clock, datagrams }: Directors, folder: string, wallMs: number) {
+    this.#clock = clock;
     this.#folder = folder;
     const wall = () => clock.wall() + wallMs;
     this.#wall = wall;
@@ -135,7 +139,12 @@ export class Director {
     return this.store.all.map(({ realserver }) => realserver).sort();
   }
 
+  get holds() {
+    const view = createView({ nowMs: this.#clock.now(), peers: this.peerSync.view, blocks: this.blocks });
+    return decideHolds(view, { requested: [], joining: [], deferrals: [] });
+  }
+
   get held(): string[] {
-    return [...new Set(this.peerSync.holds().map(({ reason }) => reason))];
+    return [...new Set(this.holds.map(({ reason }) => reason))];
   }
 }

@@ -25,7 +25,7 @@ function startBoth(lb2Generation: number, key?: Uint8Array) {
 
 it('is put into FAULT by the remaining MASTER, which raises an alarm', () => {
   const { lb1, lb2 } = startBoth(7);
-  expect(lb2.peerSync.holds()).toMatchObject([
+  expect(lb2.holds).toMatchObject([
     { instance: null, untilMs: null, endsAlone: false },
     { instance: 'public', isFault: true, reason: 'this director was removed from the configuration that lb1 runs' },
   ]);
@@ -39,16 +39,16 @@ it('stays held while the remaining director is down, until it gets a newer confi
   const { lb1, lb2 } = startBoth(7);
   lb1.peerSync.stop();
   directors.clock.advance(60_000);
-  expect(lb2.peerSync.holds()).toMatchObject([{ instance: null, endsAlone: false }]);
+  expect(lb2.holds).toMatchObject([{ instance: null, endsAlone: false }]);
   lb2.configure({ self: 'lb2', generation: 9 });
-  expect(lb2.peerSync.holds()).toEqual([]);
+  expect(lb2.holds).toEqual([]);
 });
 
 it('is not told to give up a VIP that no other director serves', () => {
   const { lb1, lb2 } = startBoth(7);
   lb1.masters = [];
   directors.clock.advance(2_000);
-  expect(lb2.peerSync.holds().map(({ isFault }) => isFault)).toEqual([undefined]);
+  expect(lb2.holds.map(({ isFault }) => isFault)).toEqual([undefined]);
 });
 
 it.each([

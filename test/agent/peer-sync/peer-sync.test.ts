@@ -1,6 +1,8 @@
 /** Tests peer sync between directors: holds, override replication and rejected messages. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { signDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
+import { hasRelayEnded } from '../../../src/agent/peer-sync/peer-state.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/agent/wire/peer-message.ts';
 import { parseAddress } from '../../../src/model/address.ts';
 import { ADDRESSES, type Director, Directors, KEY } from './directors-fixture.ts';
@@ -34,7 +36,7 @@ it('learns whether the new MASTER still relays connections', () => {
   const hasEnded = (masters: string[], relayedVips: string[]) => {
     Object.assign(lb2, { masters, relayedVips });
     directors.clock.advance(1_100);
-    return lb1.peerSync.hasRelayEnded(['10.77.1.100']);
+    return hasRelayEnded(['10.77.1.100'], lb1.peerSync.view.all, directors.clock.now());
   };
   expect(hasEnded([], [])).toBe(false);
   expect(hasEnded(['10.77.1.100'], ['10.77.1.100'])).toBe(false);
@@ -105,9 +107,9 @@ describe('a director with an older configuration', () => {
     expect(lb1.peerSync.alarms()).toEqual([
       'lb2 has configuration generation 7, but this director has 8; run `lvsctl apply`',
     ]);
-    expect(lb2.peerSync.holds()).toEqual([{ instance: null, reason: OUTDATED_REASON, untilMs: null, endsAlone: true }]);
+    expect(lb2.holds).toEqual([{ instance: null, reason: OUTDATED_REASON, untilMs: null, endsAlone: true }]);
     lb2.configure({ self: 'lb2', generation: 8 });
-    expect([lb2.held, lb2.peerSync.outdatedConfig]).toEqual([[], null]);
+    expect([lb2.held, lb2.peerSync.view.outdated]).toEqual([[], null]);
     expect(lb1.peerSync.alarms()).toEqual([]);
   });
 
@@ -115,9 +117,9 @@ describe('a director with an older configuration', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     lb1.masters = ['10.77.1.100'];
     directors.clock.advance(1_000);
-    const holds = () => lb2.peerSync.holds().map(({ instance, endsAlone }) => `${instance} ${endsAlone}`);
+    const holds = () => lb2.holds.map(({ instance, endsAlone }) => `${instance} ${endsAlone}`);
     expect(holds()).toEqual(['null true', 'public false']);
-    expect(lb2.peerSync.holds()[1]?.untilMs).toBe(directors.clock.now() + 15_000);
+    expect(lb2.holds[1]?.untilMs).toBe(directors.clock.now() + 15_000);
     directors.datagrams.cut.add(LB1);
     directors.clock.advance(11_000);
     expect(holds()).toEqual(['null true']);
@@ -271,7 +273,7 @@ describe('message validation', () => {
       for (const { peerSync } of [lb1, lb2]) peerSync.start();
       lb1.drain('web1');
       directors.clock.advance(30_000);
-      expect([lb2.held, lb2.peerSync.holds().length, lb2.drained]).toEqual([[OUTDATED_REASON], 2, []]);
+      expect([lb2.held, lb2.holds.length, lb2.drained]).toEqual([[OUTDATED_REASON], 2, []]);
       expect(lb2.peerSync.alarms()).toEqual([expect.stringContaining('its clock is 7200 s')]);
       lb1.configure({ self: 'lb1', generation: 7 });
       directors.clock.advance(1_000);

@@ -14,6 +14,7 @@ import { formatResync, RESYNC_LIMIT_MS } from '../../../src/model/status/resync.
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeConnectionTable } from '../kernel/fakes/fake-connection-table.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 import { idleLines, TIMEOUTS, TOPOLOGY, tableLine } from './fixtures.ts';
 
 const [KEY, OTHER_KEY] = [Buffer.alloc(32, 7), Buffer.alloc(32, 8)];
@@ -57,13 +58,14 @@ function createCluster({ top = '' } = {}) {
       resyncTransport: tlsTransport,
       connectionTable: own.table,
       journal: { log: (_level, code) => own.events.push(code) },
-      peers: () => [describePeer(peer)],
+      view: createLiveView(() => ({
+        peers: { all: [describePeer(peer)] },
+        vrrp: { instances: own.reports },
+        table: { entries: own.counters?.() ?? [], hearsSync: own.hearsSync ?? true },
+      })),
       keys: () => own.keys,
-      reports: () => own.reports,
       relayedVips: () => [],
-      table: () => own.counters?.() ?? [],
       readTimeouts: async () => TIMEOUTS,
-      canLoad: () => true,
       onChange: () => {},
     });
   const start = (...directors) => {
@@ -214,6 +216,16 @@ describe('a resync', () => {
     expect(lb2.manager.alarms).toEqual([expect.stringMatching(/incomplete, 600 entries.*25%.*lose idle connections/)]);
     time.skippedMs += 3 * RESYNC_LIMIT_MS;
     expect(lb2.manager.alarms).toEqual([]);
+  });
+
+  it('is pending as soon as the sync daemon runs, so that no decision overlooks it before the next update', () => {
+    const { lb1, lb2, time, start, read } = createCluster();
+    [lb1.offers, lb2.hearsSync] = [true, false];
+    start(lb2);
+    time.skippedMs += 5_000;
+    expect(read().state).toBe('unavailable');
+    lb2.hearsSync = true;
+    expect([lb2.manager.isUnderWay, lb2.manager.states[0].state]).toEqual([true, 'pending']);
   });
 
   it('is unavailable, without an alarm, from an older release', async () => {

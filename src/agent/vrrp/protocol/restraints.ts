@@ -18,6 +18,9 @@ const LOW_PRIORITY_DIVISOR = 10;
  */
 export const ANSWER_WAIT_MS = 100;
 
+/** A sign of contact counts after this many advertisement intervals, in which another MASTER would have advertised. */
+export const GRACE_INTERVALS = 3;
+
 export function getAdvertisedPriority({ priority, lowersPriority }: Instance): number {
   return lowersPriority && priority < 255 ? Math.max(1, Math.floor(priority / LOW_PRIORITY_DIVISOR)) : priority;
 }

@@ -1,35 +1,46 @@
 /** Tests when the supervisor restrains a VRRP instance. */
+
 import { describe, expect, it } from 'vitest';
-import { RestraintManager } from '../../../src/agent/failover/restraint-manager.ts';
+import { decideRestraints } from '../../../src/agent/decisions/restraints.ts';
+import { IsolationTracker } from '../../../src/agent/failover/isolation-tracker.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { createLiveView } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 
 function createDirector({ instance = '', self = 'lb1', change = (text) => text, ...initial } = {}) {
   const world = { nowMs: 0, report: {}, peerMasters: null, packets: 0, hasNeighbours: false, ...initial };
-  let sent = {};
-  const manager = new RestraintManager({
-    observe: () => ({
-      nowMs: world.nowMs,
-      reports: ['public', 'inside'].map((name) => instanceReport({ name, ...world.report })),
-      peers: [{ lastMessage: world.peerMasters && { atMs: world.nowMs, masters: world.peerMasters } }],
-      table: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }],
-      hasNeighbours: () => world.hasNeighbours,
-    }),
-    isResyncing: () => world.isResyncing,
-    send: ({ restraints }) => (sent = restraints),
-  });
-  manager.configure(storedConfig(change(webTopology({ ports: [80], instance })), { self }));
+  const stored = storedConfig(change(webTopology({ ports: [80], instance })), { self });
+  const isolation = new IsolationTracker();
+  isolation.configure(stored.config);
+  const view = createLiveView(() => ({
+    nowMs: world.nowMs,
+    stored,
+    vrrp: {
+      instances: ['public', 'inside'].map((name) => instanceReport({ name, ...world.report })),
+      unproven: isolation.unproven,
+    },
+    peers: { all: [{ lastMessage: world.peerMasters && { atMs: world.nowMs, masters: world.peerMasters } }] },
+    table: { entries: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }] },
+    resync: { isUnderWay: world.isResyncing },
+  }));
+  let decision = decideRestraints(view);
+  const update = () => {
+    isolation.update(view, () => world.hasNeighbours);
+    decision = decideRestraints(view, decision);
+  };
   /** Changes the world, and returns the restraints after some seconds. */
   return (seconds, changes = {}) => {
     Object.assign(world, changes);
-    manager.update();
+    update();
     for (let second = 0; second < seconds; second++) {
       world.nowMs += 1_000;
-      manager.update();
+      update();
     }
-    return Object.entries(sent).flatMap(([name, own]) => Object.keys(own).map((key) => `${name} ${key}`));
+    return Object.entries(decision.restraints).flatMap(([name, own]) =>
+      Object.keys(own).map((key) => `${name} ${key}`),
+    );
   };
 }
 

@@ -1,0 +1,68 @@
+/**
+ * What the supervisor knows about this director. Reading it changes nothing, and takes the same time for any number of
+ * services. Times are monotonic, except `wallMs` and `since`.
+ */
+import type { Reachability } from '../checks/health/realserver-reachability.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
+import type { Peer } from '../peer-sync/peer-state.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+
+export interface AgentView {
+  readonly nowMs: number;
+  readonly wallMs: number;
+  /** The active configuration, which may still be rolled back. */
+  readonly stored: StoredConfig | null;
+  readonly checks: {
+    readonly awaitsFirstResults: boolean;
+    /** Whether there are checks, and none of them passes. */
+    readonly failsAll: boolean;
+    /** How long the next start or deadline of a probe is past. */
+    readonly overdueMs: number;
+    readonly getReachability: (service: string) => Reachability;
+    readonly hasLostQuorum: (service: string) => boolean;
+  };
+  readonly table: {
+    /** The kernel's table at the last reconciliation. */
+    readonly entries: readonly ServiceEntry[];
+    readonly reconciledMs: number | null;
+    /** null unless the kernel rejects a part of the table or of its settings. */
+    readonly errorsSinceMs: number | null;
+    /** null while there are errors, or there is no configuration. */
+    readonly programmedSinceMs: number | null;
+    readonly hasMarks: boolean;
+    /** Whether the receiving sync daemon runs. */
+    readonly hearsSync: boolean;
+  };
+  readonly blocks: { readonly isPending: boolean };
+  readonly vrrp: {
+    readonly isConnected: boolean;
+    readonly isAlive: boolean;
+    readonly hasReported: boolean;
+    /** The last report, which is kept after the VRRP process dies. */
+    readonly instances: readonly InstanceReport[];
+    /** The instances that may be cut off from the network (failover/isolation-tracker.ts). */
+    readonly unproven: ReadonlySet<string>;
+  };
+  readonly peers: {
+    /** The configuration that the peers are told about: the last one that was activated without errors. */
+    readonly confirmed: StoredConfig | null;
+    /** Empty without a peer sync key, because no peer could be heard. */
+    readonly all: readonly Peer[];
+    /** The peers whose overrides or blocks differ from those of this director. */
+    readonly withOtherLists: readonly Peer[];
+    /** null while peer sync does not run. */
+    readonly startedMs: number | null;
+    /** Set while a peer has a newer configuration, unless an operator has released that hold. */
+    readonly outdated: { readonly reason: string; readonly since: number } | null;
+    readonly getMasterStatus: (vips: readonly string[]) => PeerMasterStatus;
+  };
+  /** `isUnderWay` is also true if a resync is about to start, and undefined if this director copies no tables. */
+  readonly resync: { readonly isUnderWay: boolean | undefined };
+}
+
+/** Returns a view that stays at this moment, for one decision. The supervisor's own view reads each part afresh. */
+export function takeSnapshot(view: AgentView): AgentView {
+  return { ...view };
+}

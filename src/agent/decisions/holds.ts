@@ -1,0 +1,87 @@
+/** Decides what keeps the VRRP instances of this director from becoming MASTER (vrrp/protocol/takeover-hold.ts). */
+
+import { WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync-settings.ts';
+import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
+import type { HoldRecord } from '../failover/takeover-hold-schema.ts';
+import { findMasterPeer } from '../peer-sync/peer-state.ts';
+import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
+import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
+import type { AgentView } from './agent-view.ts';
+import { listLocalInstances } from './local-instances.ts';
+import type { Obstacle } from './obstacles.ts';
+import { findObstacle, listObstacles } from './obstacles.ts';
+
+/** How long a peer's report that it is MASTER holds this director. The limit ends the hold if the supervisor dies. */
+export const PEER_MASTER_HOLD_MS = 15_000;
+
+/** An instance for which this director leaves the MASTER role to a healthier peer. */
+export interface Deferral {
+  readonly instance: string;
+  /** Completes "waits for …". */
+  readonly reason: string;
+  /** In epoch ms. */
+  readonly since: number;
+}
+
+export interface HoldRequests {
+  readonly requested: readonly HoldRecord[];
+  readonly joining: readonly Hold[];
+  readonly deferrals: readonly Deferral[];
+}
+
+/** Whether the start-up is complete. The wait for check results has a time limit, but the wait for the table has none. */
+export function isReady(view: AgentView): boolean {
+  const [{ programmedSinceMs }, obstacles] = [view.table, listObstacles(view)];
+  if (programmedSinceMs === null || findObstacle(obstacles, 'blocks-pending')) return false;
+  return !findObstacle(obstacles, 'no-results') || view.nowMs - programmedSinceMs >= FIRST_RESULTS_TIMEOUT_MS;
+}
+
+export function decideHolds(view: AgentView, { requested, joining, deferrals }: HoldRequests): Hold[] {
+  const obstacles = listObstacles(view);
+  return [
+    ...requested.map((hold) => toVrrpHold(view, hold)),
+    ...joining,
+    ...listStartupHolds(view, obstacles),
+    ...listOutdatedHolds(view, obstacles),
+    // A degraded MASTER is better than none.
+    ...deferrals.map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true })),
+  ];
+}
+
+function toVrrpHold({ nowMs, wallMs, peers }: AgentView, hold: HoldRecord): Hold {
+  const { instance, owner, until, whileServed } = hold;
+  const isServed = whileServed !== undefined && peers.getMasterStatus(whileServed) === 'served';
+  const leftMs = isServed ? Math.max(until - wallMs, PEER_MASTER_HOLD_MS) : until - wallMs;
+  const reason = `${owner} to release the hold${hold.reason === null ? '' : ` (${hold.reason})`}`;
+  return { instance, reason, untilMs: Math.round(nowMs + leftMs), endsAlone: false };
+}
+
+/** A starting director waits briefly for the drains and blocks that it has missed. */
+function listStartupHolds({ nowMs, peers }: AgentView, obstacles: readonly Obstacle[]): Hold[] {
+  if (peers.startedMs === null || peers.all.length === 0) return [];
+  const untilMs = peers.startedMs + WAIT_FOR_PEERS_MS;
+  if (nowMs >= untilMs || !findObstacle(obstacles, 'drains-unknown', 'blocks-pending')) return [];
+  const reason = findObstacle(obstacles, 'drains-unknown')
+    ? `a peer sync message from ${peers.all.map(({ director }) => director).join(' or ')}`
+    : 'the firewall rules for blocked clients';
+  return [{ instance: null, reason, untilMs, endsAlone: false }];
+}
+
+/**
+ * The general hold ends when no MASTER advertises, because an outdated MASTER is better than none. An instance also has
+ * its own hold while a peer reports being its MASTER, because this director may reject that peer's advertisements.
+ *
+ * A director that the newer configuration has removed never replaces a MASTER, and gives up the roles that a peer has.
+ */
+function listOutdatedHolds({ nowMs, peers }: AgentView, obstacles: readonly Obstacle[]): Hold[] {
+  const reason = findObstacle(obstacles, 'outdated')?.subject;
+  if (reason === undefined) return [];
+  const removed = findObstacle(obstacles, 'removed');
+  const cause: Pick<Hold, 'reason' | 'isFault'> = removed
+    ? { reason: `this director was removed from the configuration that ${removed.subject} runs`, isFault: true }
+    : { reason };
+  const served = listLocalInstances(peers.confirmed)
+    .filter((instance) => findMasterPeer(listInstanceIds(instance), peers.all, nowMs))
+    .map(({ name }) => ({ instance: name, ...cause, untilMs: nowMs + PEER_MASTER_HOLD_MS, endsAlone: false }));
+  return [{ instance: null, reason, untilMs: null, endsAlone: !removed }, ...served];
+}

@@ -1,0 +1,81 @@
+/** Answers whether this director can serve a VIP, and if not, why. Each rule chooses the obstacles that it acts on. */
+
+import type { Config } from '../../model/config/config.ts';
+import { isSyncActive } from '../../model/config/connection-sync.ts';
+import { memoize } from '../../model/memoize.ts';
+import { findRemovingPeer } from '../peer-sync/peer-state.ts';
+import type { AgentView } from './agent-view.ts';
+
+/** A configuration that the kernel rejects is rolled back within this time. */
+const TABLE_FAILURE_MS = 10_000;
+/** Health checks or an IPVS table that make no progress for this long are stuck. It equals the unit's watchdog. */
+const STALL_MS = 30_000;
+
+/** The obstacles that apply to every VIP. A text stands for true, and becomes the `subject`. */
+const DIRECTOR_TESTS = {
+  'table-incomplete': ({ table }) => table.reconciledMs === null || !table.hasMarks,
+  'table-errors': ({ table }) => table.errorsSinceMs !== null,
+  'table-failed': ({ nowMs, table }) => nowMs - (table.errorsSinceMs ?? nowMs) >= TABLE_FAILURE_MS,
+  'blocks-pending': ({ blocks }) => blocks.isPending,
+  stalled: ({ nowMs, checks, table }) => Math.max(checks.overdueMs, nowMs - (table.reconciledMs ?? nowMs)) >= STALL_MS,
+  'no-results': ({ checks }) => checks.awaitsFirstResults,
+  'all-checks-fail': ({ checks }) => checks.failsAll,
+  'drains-unknown': ({ peers: { all, withOtherLists } }) =>
+    withOtherLists.length > 0 || (all.length > 0 && all.every(({ lastMessage }) => lastMessage === null)),
+  outdated: ({ peers }) => peers.outdated?.reason,
+  removed: ({ peers }) => findRemovingPeer(peers.confirmed?.generation ?? 0, peers.all)?.director,
+  resyncing: ({ resync }) => resync.isUnderWay,
+} satisfies Record<string, (view: AgentView) => boolean | string | undefined>;
+const DIRECTOR_KINDS = Object.keys(DIRECTOR_TESTS) as (keyof typeof DIRECTOR_TESTS)[];
+
+export interface Obstacle {
+  readonly kind: keyof typeof DIRECTOR_TESTS | 'unproven' | 'no-sync-daemon' | 'degraded' | 'fail-open' | 'no-quorum';
+  /** The service, peer or configuration that it is about. */
+  readonly subject?: string;
+}
+
+/** VIPs that move together: those of a VRRP instance or of an announcement. */
+export interface VipGroup {
+  readonly instance?: string;
+  readonly services: readonly string[];
+}
+
+/** Returns no obstacle if the director can serve the VIPs. Without a group, it lists those that all VIPs have. */
+export function listObstacles(view: AgentView, { instance, services }: VipGroup = { services: [] }): Obstacle[] {
+  const { stored, checks, table, vrrp } = view;
+  const obstacles: Obstacle[] = [];
+  for (const kind of DIRECTOR_KINDS) {
+    const found = DIRECTOR_TESTS[kind](view);
+    if (found) obstacles.push(found === true ? { kind } : { kind, subject: found });
+  }
+  if (instance !== undefined && vrrp.unproven.has(instance)) obstacles.push({ kind: 'unproven' });
+  const needsSync = services.length > 0 && stored !== null && isSyncActive(stored.config);
+  if (needsSync && !table.hearsSync) obstacles.push({ kind: 'no-sync-daemon' });
+  return [...obstacles, ...services.flatMap((service) => listServiceObstacles(checks, service))];
+}
+
+function listServiceObstacles(checks: AgentView['checks'], subject: string): Obstacle[] {
+  const reachability = checks.getReachability(subject);
+  const obstacles: Obstacle[] = reachability === 'well' ? [] : [{ kind: 'degraded', subject }];
+  if (reachability === 'failing') obstacles.push({ kind: 'fail-open', subject });
+  if (checks.hasLostQuorum(subject)) obstacles.push({ kind: 'no-quorum', subject });
+  return obstacles;
+}
+
+export function findObstacle(obstacles: readonly Obstacle[], ...kinds: Obstacle['kind'][]): Obstacle | undefined {
+  return obstacles.find(({ kind }) => kinds.includes(kind));
+}
+
+export function getInstanceGroup({ stored }: AgentView, instance: string): VipGroup {
+  return { instance, services: (stored && mapInstanceServices(stored.config).get(instance)) ?? [] };
+}
+
+const mapInstanceServices = memoize(({ instances, services }: Config): ReadonlyMap<string, readonly string[]> => {
+  const instanceByVip = new Map<string, string>(
+    instances.flatMap(({ name, vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => [address, name])),
+  );
+  const instanceServices = new Map<string, Set<string>>(instances.map(({ name }) => [name, new Set()]));
+  for (const { name, listen } of services)
+    for (const { address } of listen) instanceServices.get(instanceByVip.get(address) ?? '')?.add(name);
+  return new Map([...instanceServices].map(([instance, names]) => [instance, [...names]]));
+});
