@@ -12,6 +12,7 @@
  * assigned.
  */
 
+import fs from 'node:fs';
 import { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
 import { systemClock as clock } from './agent/kernel/clock.ts';
@@ -27,11 +28,12 @@ import { readRunningRelease } from './agent/runtime/running-release.ts';
 import { collectWithoutHelpers, releaseStartUpMemory, setBackgroundWork } from './agent/runtime/v8-tuning.ts';
 import { openClockOffsetStore } from './agent/vrrp/process/hmac-clock-offset-store.ts';
 import { type Fields, formatLogLine, type Level } from './agent/vrrp/process/journal-log.ts';
-import { isHandoverRequested, startVrrpProcess } from './agent/vrrp/process/main.ts';
+import { startVrrpProcess } from './agent/vrrp/process/main.ts';
 import { MasterRecordStore } from './agent/vrrp/process/master-record-store.ts';
 import { createLoadMeter, OverloadGuard } from './agent/vrrp/process/overload-guard.ts';
 import { createRealtimeSwitch, lacksRealtimePriority } from './agent/vrrp/process/realtime-priority.ts';
 import { waitForActivation } from './agent/vrrp/process/spare-process-activation.ts';
+import { listenOn } from './agent/vrrp/process/supervisor-socket.ts';
 
 /** From this rate, optimized code saves more CPU time than the compilers cost. */
 const BUSY_ADVERTS_PER_SECOND = 50;
@@ -74,6 +76,8 @@ const stop = startVrrpProcess(
   values,
   {
     ...timing,
+    fs,
+    listen: listenOn(values.socket, log),
     onAdvertRate: (perSecond) => {
       if (perSecond >= BUSY_ADVERTS_PER_SECOND) setBackgroundWork(true);
     },
@@ -95,7 +99,8 @@ const stop = startVrrpProcess(
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.once(signal, () => {
-    const release = isHandoverRequested(values);
+    // The unit's ExecStop command creates this file, unless the stop is a restart.
+    const release = fs.existsSync(values.handover);
     log(
       'notice',
       release ? 'stopping: handing over the MASTER roles' : 'restarting: the VIPs stay in place for the next process',

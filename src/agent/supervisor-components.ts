@@ -1,4 +1,4 @@
-/** Creates the supervisor's components. They read each other's state from the view, and report events to supervisor.ts. */
+/** Creates the supervisor's components. They share one view, and report their events to supervisor.ts. */
 
 import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
@@ -8,8 +8,7 @@ import { HealthChecks } from './checks/health-checks.ts';
 import { PathProber } from './checks/path-prober.ts';
 import { createViaVipProbe } from './checks/probes/via-vip-probe.ts';
 import { ServedListeners } from './checks/served-listeners.ts';
-import type { ActiveConfigOptions } from './config/active-config.ts';
-import { ActiveConfig } from './config/active-config.ts';
+import { ActiveConfig, type ActiveConfigOptions } from './config/active-config.ts';
 import type { AgentView } from './decisions/agent-view.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
@@ -17,8 +16,7 @@ import { IsolationTracker } from './failover/isolation-tracker.ts';
 import { RoleKeeper } from './failover/role-keeper.ts';
 import { HoldManager } from './failover/takeover-hold-manager.ts';
 import { Trackers } from './failover/trackers.ts';
-import type { VrrpClientOptions } from './failover/vrrp-client.ts';
-import { VrrpClient } from './failover/vrrp-client.ts';
+import { VrrpClient, type VrrpClientOptions } from './failover/vrrp-client.ts';
 import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
 import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
 import { IpvsController } from './ipvs/ipvs-controller.ts';

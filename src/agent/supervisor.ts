@@ -11,8 +11,7 @@ import type { StoredConfig } from './config/config-schema.ts';
 import { takeSnapshot } from './decisions/agent-view.ts';
 import type { Transition } from './notify/state-changes.ts';
 import { pause } from './runtime/pause.ts';
-import type { EventHandlers } from './supervisor-components.ts';
-import { Components } from './supervisor-components.ts';
+import { Components, type EventHandlers } from './supervisor-components.ts';
 import type { SupervisorSystem } from './supervisor-system.ts';
 import type { InstanceReport } from './vrrp/protocol/supervisor-messages.ts';
 

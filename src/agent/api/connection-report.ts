@@ -4,8 +4,12 @@
  */
 
 import { formatEndpoint } from '../../model/address.ts';
-import type { ConnectionLine } from '../../model/ipvs-connection.ts';
-import { isTemplate, parseConnectionLine, toConnectionEntry } from '../../model/ipvs-connection.ts';
+import {
+  type ConnectionLine,
+  isTemplate,
+  parseConnectionLine,
+  toConnectionEntry,
+} from '../../model/ipvs-connection.ts';
 import type { ConnectionGroup, ConnectionReport } from '../../model/status/connection-report.ts';
 import { readConnectionTable } from '../kernel/connection-table.ts';
 

@@ -12,8 +12,7 @@ import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
 import { buildInitialStates, snapshotHealth } from './initial-probe-state.ts';
 import { Prober } from './prober.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
-import type { ServicePoliciesOptions } from './service-health-evaluator.ts';
-import { ServicePolicies } from './service-health-evaluator.ts';
+import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
 
 export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOptions, 'clock' | 'prober'> {
   readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;

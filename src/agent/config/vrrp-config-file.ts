@@ -5,8 +5,7 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import type { FileSystem } from '../runtime/json-file.ts';
-import { parseJson, readJson, writeJson } from '../runtime/json-file.ts';
+import { type FileSystem, parseJson, readJson, writeJson } from '../runtime/json-file.ts';
 import { toVrrpConfig, type VrrpConfig } from '../vrrp/protocol/vrrp-config.ts';
 import { removeServices } from './remove-services.ts';
 

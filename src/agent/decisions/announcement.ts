@@ -9,8 +9,7 @@ import { CONTACT_TIMEOUT_MS, isInContact } from '../peer-sync/peer-state.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 import type { AgentView } from './agent-view.ts';
-import type { Obstacle } from './obstacles.ts';
-import { findObstacle, listObstacles } from './obstacles.ts';
+import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
 
 /** The longest wait for the sync daemon and for equal drains. Both have their own alarms. */
 const CATCH_UP_MS = 30_000;

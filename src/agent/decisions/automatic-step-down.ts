@@ -19,8 +19,7 @@ import type { AgentView } from './agent-view.ts';
 import type { Deferral } from './holds.ts';
 import { listLocalInstances } from './local-instances.ts';
 import { findObstacle, getInstanceGroup, listObstacles } from './obstacles.ts';
-import type { StepDown } from './step-down-damping.ts';
-import { isResting, startRest } from './step-down-damping.ts';
+import { isResting, type StepDown, startRest } from './step-down-damping.ts';
 
 /**
  * Added to the time that health checks need to recover, because both directors evaluate and report their health only

@@ -8,8 +8,7 @@ import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { AgentView } from './agent-view.ts';
 import { listLocalInstances } from './local-instances.ts';
-import type { Obstacle } from './obstacles.ts';
-import { findObstacle, listObstacles } from './obstacles.ts';
+import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
 
 /** How long a peer's report that it is MASTER holds this director. The limit ends the hold if the supervisor dies. */
 export const PEER_MASTER_HOLD_MS = 15_000;
@@ -29,7 +28,7 @@ export interface HoldRequests {
   readonly deferrals: readonly Deferral[];
 }
 
-/** Whether the start-up is complete. The wait for check results has a time limit, but the wait for the table has none. */
+/** Whether the start-up is complete. Only the wait for check results has a time limit. */
 export function isReady(view: AgentView): boolean {
   const [{ programmedSinceMs }, obstacles] = [view.table, listObstacles(view)];
   if (programmedSinceMs === null || findObstacle(obstacles, 'blocks-pending')) return false;

@@ -9,8 +9,7 @@
  * The health checks must fail too: after a real crash, the client of a lost connection needs the reset.
  */
 
-import type { Address } from '../../model/address.ts';
-import { parseAddress } from '../../model/address.ts';
+import { type Address, parseAddress } from '../../model/address.ts';
 import { GRACE_INTERVALS } from '../vrrp/protocol/restraints.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';

@@ -2,16 +2,11 @@
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import { takeSnapshot } from '../decisions/agent-view.ts';
-import type { StepDownDecision } from '../decisions/automatic-step-down.ts';
-import { decideStepDown, listUnratedVips } from '../decisions/automatic-step-down.ts';
-import type { Deferral } from '../decisions/holds.ts';
-import { decideHolds, isReady } from '../decisions/holds.ts';
-import type { GuardDecision } from '../decisions/refusal-guard.ts';
-import { decideGuard } from '../decisions/refusal-guard.ts';
-import type { RestraintDecision } from '../decisions/restraints.ts';
-import { decideRestraints } from '../decisions/restraints.ts';
-import type { RefusalRulesOptions } from './refusal-rules.ts';
-import { RefusalRules } from './refusal-rules.ts';
+import { decideStepDown, listUnratedVips, type StepDownDecision } from '../decisions/automatic-step-down.ts';
+import { type Deferral, decideHolds, isReady } from '../decisions/holds.ts';
+import { decideGuard, type GuardDecision } from '../decisions/refusal-guard.ts';
+import { decideRestraints, type RestraintDecision } from '../decisions/restraints.ts';
+import { RefusalRules, type RefusalRulesOptions } from './refusal-rules.ts';
 import type { HoldManager } from './takeover-hold-manager.ts';
 import type { VrrpClient } from './vrrp-client.ts';
 

@@ -5,10 +5,8 @@ import type { HoldState } from '../../model/status/agent-state.ts';
 import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
-import type { HoldRequests } from '../decisions/holds.ts';
-import { PEER_MASTER_HOLD_MS } from '../decisions/holds.ts';
+import { type HoldRequests, PEER_MASTER_HOLD_MS } from '../decisions/holds.ts';
 import { listLocalInstances } from '../decisions/local-instances.ts';
-import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { JoinHolds } from './join-holds.ts';
@@ -114,7 +112,8 @@ export class HoldManager {
   }
 
   #getActiveHolds(): readonly HoldRecord[] {
-    return this.#store.all.filter((hold) => this.#getPeerMasterStatus(hold) !== 'not served');
+    const { getMasterStatus } = this.#options.view.peers;
+    return this.#store.all.filter(({ whileServed }) => !whileServed || getMasterStatus(whileServed) !== 'not served');
   }
 
   /**
@@ -122,13 +121,9 @@ export class HoldManager {
    * MASTER for the VIPs in the hold's `whileServed` list. Just after start-up no director has reported yet, so another
    * director is assumed to be MASTER.
    */
-  #isExtended(hold: HoldRecord): boolean {
-    const status = this.#getPeerMasterStatus(hold);
+  #isExtended({ whileServed }: HoldRecord): boolean {
+    const status = whileServed && this.#options.view.peers.getMasterStatus(whileServed);
     const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
     return status === 'served' || (status === 'unknown' && isStarting);
-  }
-
-  #getPeerMasterStatus({ whileServed }: HoldRecord): PeerMasterStatus | null {
-    return whileServed === undefined ? null : this.#options.view.peers.getMasterStatus(whileServed);
   }
 }

@@ -13,8 +13,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
-import type { TrackedProcessesOptions } from './tracked-processes.ts';
-import { TrackedProcesses } from './tracked-processes.ts';
+import { TrackedProcesses, type TrackedProcessesOptions } from './tracked-processes.ts';
 import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
 import type { VrrpClient } from './vrrp-client.ts';
 

@@ -7,9 +7,9 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Address } from '../../model/address.ts';
-import type { ConnectionLine } from '../../model/ipvs-connection.ts';
 import {
   CLOSED_TCP_STATES,
+  type ConnectionLine,
   parseConnectionLine,
   toConnectionEntry,
   toKernelAddress,

@@ -1,5 +1,5 @@
 /**
- * Formats the rules of a MASTER that may be cut off (failover/refusal-guard.ts). Does no I/O.
+ * Formats the rules of a MASTER that may be cut off (decisions/refusal-guard.ts). Does no I/O.
  *
  * - The refusal rules drop what the director itself sends from a VIP: the TCP reset for an unknown connection, and the
  *   ICMP error for a service without realservers.

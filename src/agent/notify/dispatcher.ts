@@ -7,8 +7,7 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { AlerterOptions } from './alerts/alerter.ts';
-import { Alerter } from './alerts/alerter.ts';
+import { Alerter, type AlerterOptions } from './alerts/alerter.ts';
 import { FailureStore } from './alerts/failure-store.ts';
 import {
   buildHealthSnapshot,

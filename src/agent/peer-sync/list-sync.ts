@@ -2,18 +2,15 @@
 
 import type { BlockManager } from '../blocks/block-manager.ts';
 import { serializeBlock } from '../blocks/block-set.ts';
-import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
-import { serializeOverrideSet } from '../ipvs/table/weight-override-set.ts';
+import { type OverrideSet, serializeOverrideSet } from '../ipvs/table/weight-override-set.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
 import type { BlockRecord } from '../wire/block.ts';
-import type { PeerOverrideEntry, PeerSyncMessage } from '../wire/peer-message.ts';
-import { encodeEntry } from '../wire/peer-message.ts';
+import { encodeEntry, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { toListDigest } from './datagram-signature.ts';
 import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
 import type { AcceptedMessage } from './peer-receiver.ts';
-import type { Peer } from './peer-state.ts';
-import { hasDifferentBlocks } from './peer-state.ts';
+import { hasDifferentBlocks, type Peer } from './peer-state.ts';
 import { PendingBatches } from './pending-batches.ts';
 
 /** The most datagrams for one peer in one broadcast. The next broadcast sends the rest. */

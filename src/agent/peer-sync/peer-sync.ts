@@ -10,14 +10,12 @@ import type { AgentView } from '../decisions/agent-view.ts';
 import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
 import { concealHashes, revealHashes } from './keyed-config-hash.ts';
-import type { ListBatch, ListSyncOptions } from './list-sync.ts';
-import { ListSync } from './list-sync.ts';
+import { type ListBatch, ListSync, type ListSyncOptions } from './list-sync.ts';
 import { PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
 import { PeerReceiver, parseMessage } from './peer-receiver.ts';
 import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
-import type { SignedTransportOptions } from './signed-transport.ts';
-import { SignedTransport } from './signed-transport.ts';
+import { SignedTransport, type SignedTransportOptions } from './signed-transport.ts';
 
 const BROADCAST_INTERVAL_MS = 1_000;
 /**

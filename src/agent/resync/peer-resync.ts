@@ -20,7 +20,7 @@ export interface Attempt {
 export interface PeerResyncOptions {
   readonly clock: Clock;
   readonly journal: Journal;
-  /** Whether this director is ready for the entries. A due resync is pending from that moment, even before an update. */
+  /** Whether this director is ready for the entries. A due resync is pending as soon as it is. */
   readonly canLoad: () => boolean;
   /** @throws Error */
   readonly copy: (peer: Peer, attempt: Attempt) => Promise<void>;

@@ -5,8 +5,7 @@
  */
 
 import type { EventCode } from '../../model/status/event-code.ts';
-import type { FileSystem } from './json-file.ts';
-import { readJson, writeJson, writeParts } from './json-file.ts';
+import { type FileSystem, readJson, writeJson, writeParts } from './json-file.ts';
 import type { Runtime } from './runtime.ts';
 import { setAside } from './set-aside-files.ts';
 import { type RecoveredState, recoverEntries, type StateFormat, withUnknownFields } from './state-format.ts';

@@ -1,18 +1,18 @@
 /** Assembles the VRRP process: event loop, supervisor socket, configuration file and watchdog. */
 
-import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
 import { readHmacState } from '../../config/hmac-state-file.ts';
 import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../../config/joining-file.ts';
 import { readVrrpConfig } from '../../config/vrrp-config-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
+import type { FileSystem } from '../../runtime/json-file.ts';
 import { readStateFile } from '../../runtime/state-file.ts';
 import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
 import { RecordingControl } from './event-recording-control.ts';
 import type { SupervisorNotification } from './execute-state-machine-actions.ts';
 import type { OverloadGuard } from './overload-guard.ts';
-import { type LinkHandlers, LinkServer } from './supervisor-socket.ts';
+import { type LinkHandlers, LinkServer, type Listen } from './supervisor-socket.ts';
 
 export interface VrrpProcessPaths {
   /**
@@ -21,12 +21,15 @@ export interface VrrpProcessPaths {
    */
   readonly config: string;
   readonly socket: string;
-  /** Path of a marker file. The file exists when systemd stops the process permanently, but not during a restart. */
-  readonly handover: string;
   /** The path of the file in which the supervisor stores the HMAC key rotation state. */
   readonly protections: string;
   /** Whether to record the VRRP events to a file from start-up. */
   readonly record?: boolean;
+}
+
+interface ProcessDependencies extends LoopDependencies {
+  readonly fs: FileSystem;
+  readonly listen: Listen;
 }
 
 const REPORT_INTERVAL_MS = 1_000;
@@ -38,11 +41,11 @@ const REPORT_INTERVAL_MS = 1_000;
  */
 export function startVrrpProcess(
   paths: VrrpProcessPaths,
-  dependencies: LoopDependencies,
+  dependencies: ProcessDependencies,
   manager: ServiceManager,
   overload: OverloadGuard,
 ): (release: boolean) => Promise<void> {
-  const { clock, log } = dependencies;
+  const { clock, fs, listen, log } = dependencies;
   const pending: SupervisorNotification[] = [];
   const sendNotifications = (): void => {
     const changed = new Set(pending.map(({ instance }) => instance));
@@ -69,7 +72,7 @@ export function startVrrpProcess(
     else if (message.on) reply(recording.start());
     else void recording.end('asked').then(reply);
   };
-  const link = new LinkServer(paths.socket, { onMessage, report }, log);
+  const link = new LinkServer(listen, { onMessage, report }, log);
   const recording = new RecordingControl(loop, () => {
     return { folder: join(dirname(paths.config), 'recordings'), log, wallMs: clock.wall() };
   });
@@ -96,20 +99,16 @@ export function startVrrpProcess(
 }
 
 /**
- * Returns whether the process is being stopped permanently rather than restarted. On a permanent stop, the ExecStop
- * command of the systemd unit creates a marker file.
- */
-export function isHandoverRequested({ handover }: VrrpProcessPaths): boolean {
-  return fs.existsSync(handover);
-}
-
-/**
  * Delays becoming MASTER after start-up, because this director may have missed a configuration change while it was
  * down. The delay ends when the supervisor reports which instances may become MASTER, or after two seconds. Instances
  * that were MASTER just before a restart of this process keep their VIPs. An instance that has not heard its MASTER
  * since this director joined waits without a time limit.
  */
-function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths, { clock }: LoopDependencies): void {
+function holdUntilSupervisorReports(
+  loop: VrrpLoop,
+  { config }: VrrpProcessPaths,
+  { clock, fs }: ProcessDependencies,
+): void {
   const holds = (readStateFile(fs, join(dirname(config), JOINING_FILE), JOINING_FORMAT).value ?? []).map(toJoinHold);
   const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
   const reason = 'the agent to check the state of the other directors';
@@ -122,14 +121,15 @@ function holdUntilSupervisorReports(loop: VrrpLoop, { config }: VrrpProcessPaths
  * Loads the configuration file. A missing file is not an error, because the supervisor will write one.
  * @returns the reason why the configuration was rejected, or null
  */
-function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDependencies): string | null {
+function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, dependencies: ProcessDependencies): string | null {
+  const { fs, log } = dependencies;
   try {
     const file = readVrrpConfig(fs, paths.config);
     if (file === undefined) {
       log('info', 'no configuration yet', { path: paths.config });
       return null;
     }
-    loadKeyRotations(loop, paths, { log });
+    loadKeyRotations(loop, paths, dependencies);
     loop.configure(file.config, file.self);
     return null;
   } catch (error) {
@@ -143,7 +143,7 @@ function loadConfig(loop: VrrpLoop, paths: VrrpProcessPaths, { log }: LoopDepend
 function loadKeyRotations(
   loop: VrrpLoop,
   { config, protections }: VrrpProcessPaths,
-  { log }: Pick<LoopDependencies, 'log'>,
+  { fs, log }: ProcessDependencies,
 ): void {
   try {
     const rotations = readHmacState(fs, { hmacState: protections, lastGood: join(dirname(config), 'last-good.json') });

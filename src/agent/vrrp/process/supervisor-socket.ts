@@ -4,8 +4,9 @@
  */
 
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { dirname } from 'node:path';
+import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod/mini';
 import { timeSchema } from '../../../model/config/field-schemas.ts';
@@ -35,26 +36,33 @@ export interface LinkHandlers {
   report(names?: Iterable<string>): FullReport;
 }
 
-export class LinkServer {
-  readonly #server: Server;
-  /** The connections. One that has asked for changes has an encoder. */
-  readonly #clients = new Map<Socket, ReportEncoder | undefined>();
-  readonly #handlers: LinkHandlers;
-  readonly #log: Log;
+export type Listen = (serve: (socket: Duplex) => void) => Pick<Server, 'close'>;
 
-  /** Listens on `path`, replacing a socket file left by a previous process. */
-  constructor(path: string, handlers: LinkHandlers, log: Log) {
-    this.#handlers = handlers;
-    this.#log = log;
+/** Listens on `path`, replacing a socket file left by a previous process. */
+export function listenOn(path: string, log: Log): Listen {
+  return (serve) => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
     rmSync(path, { force: true });
     const mask = process.umask(0o177);
-    this.#server = createServer((socket) => this.#serve(socket));
-    this.#server.on('error', (error) =>
-      this.#log('error', 'error on the socket to the agent', { path, error: error.message }),
-    );
-    this.#server.listen(path, () => chmodSync(path, 0o600));
+    const server = createServer(serve);
+    server.on('error', (error) => log('error', 'error on the socket to the agent', { path, error: error.message }));
+    server.listen(path, () => chmodSync(path, 0o600));
     process.umask(mask);
+    return server;
+  };
+}
+
+export class LinkServer {
+  readonly #server: ReturnType<Listen>;
+  /** The connections. One that has asked for changes has an encoder. */
+  readonly #clients = new Map<Duplex, ReportEncoder | undefined>();
+  readonly #handlers: LinkHandlers;
+  readonly #log: Log;
+
+  constructor(listen: Listen, handlers: LinkHandlers, log: Log) {
+    this.#handlers = handlers;
+    this.#log = log;
+    this.#server = listen((socket) => this.#serve(socket));
   }
 
   get hasClients(): boolean {
@@ -85,7 +93,7 @@ export class LinkServer {
     for (const client of clients) client.destroy();
   }
 
-  #serve(socket: Socket): void {
+  #serve(socket: Duplex): void {
     this.#clients.set(socket, undefined);
     socket.setEncoding('utf8');
     const lines = createLineReader({
@@ -99,7 +107,7 @@ export class LinkServer {
     this.#write(socket, [{ ...this.#handlers.report(), offersChanges: true }]);
   }
 
-  #receive(socket: Socket, line: string): void {
+  #receive(socket: Duplex, line: string): void {
     const message = parseMessage(line);
     if (message === undefined)
       this.#log('warning', 'ignored an invalid or unknown message from the agent', { length: line.length });
@@ -109,13 +117,13 @@ export class LinkServer {
     } else this.#handlers.onMessage(message, (reply) => this.#write(socket, [reply]));
   }
 
-  #sendFullReport(socket: Socket): void {
+  #sendFullReport(socket: Duplex): void {
     const report = this.#handlers.report();
     this.#clients.get(socket)?.reset(report);
     this.#write(socket, [report]);
   }
 
-  #write(socket: Socket, messages: readonly FromVrrp[]): void {
+  #write(socket: Duplex, messages: readonly FromVrrp[]): void {
     if (socket.writableLength > MAX_BACKLOG_BYTES) socket.destroy();
     else socket.write(Buffer.from(messages.map((message) => `${JSON.stringify(message)}\n`).join('')));
   }

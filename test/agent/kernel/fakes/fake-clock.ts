@@ -21,7 +21,7 @@ export class FakeClock implements Clock {
   }
 
   wall(): number {
-    return this.#nowMs + this.#wallOffsetMs;
+    return Math.floor(this.#nowMs + this.#wallOffsetMs);
   }
 
   setTimer(atMs: number, fn: () => void): () => void {

@@ -52,24 +52,10 @@ export class Segment {
     kernel = this.kernel(own),
     wrapDependencies = (dependencies: LoopDependencies): LoopDependencies => dependencies,
   ): Host {
-    const frames = new FakeFrameSender();
-    for (const link of ['eth1', 'eth2']) frames.macs.set(link, Uint8Array.from([2, 0, 0, 0, 0, 1]));
-    const claims = new FakeClaims();
     const lines: string[] = [];
     const transitions: Host['transitions'] = [];
-    const dependencies = {
-      clock: this.clock,
-      addresses: kernel,
-      macvlans: new FakeMacvlans(kernel),
-      routes: { add: () => 'present' as const, removeOthers: () => [] },
-      network: this.lan.host(name),
-      frames,
-      claims,
-      log: (level: string, message: string, fields?: object) =>
-        lines.push(`${level} ${message} ${JSON.stringify(fields)}`),
-      afterInput: (fn: () => void) => fn(),
-      release: 'aa',
-    };
+    const dependencies = this.createDependencies(name, kernel, lines);
+    const { frames, claims } = dependencies;
     const notifications: SupervisorNotification[] = [];
     const loop = new VrrpLoop(wrapDependencies(dependencies), (news) => {
       notifications.push(news);
@@ -99,6 +85,24 @@ export class Segment {
     };
     loop.configure(config, name);
     return host;
+  }
+
+  createDependencies(name: string, kernel: FakeAddresses, lines: string[]) {
+    const frames = new FakeFrameSender();
+    for (const link of ['eth1', 'eth2']) frames.macs.set(link, Uint8Array.from([2, 0, 0, 0, 0, 1]));
+    return {
+      clock: this.clock,
+      addresses: kernel,
+      macvlans: new FakeMacvlans(kernel),
+      routes: { add: () => 'present' as const, removeOthers: () => [] },
+      network: this.lan.host(name),
+      frames,
+      claims: new FakeClaims(),
+      log: (level: string, message: string, fields?: object) =>
+        lines.push(`${level} ${message} ${JSON.stringify(fields)}`),
+      afterInput: (fn: () => void) => fn(),
+      release: 'aa',
+    };
   }
 
   kernel(own: string): FakeAddresses {

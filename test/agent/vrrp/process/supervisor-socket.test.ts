@@ -3,7 +3,7 @@ import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { LinkServer, parseMessage } from '../../../../src/agent/vrrp/process/supervisor-socket.ts';
+import { LinkServer, listenOn, parseMessage } from '../../../../src/agent/vrrp/process/supervisor-socket.ts';
 import type { FromVrrp, ToVrrp } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 
 let dir: string;
@@ -23,7 +23,11 @@ beforeEach(() => {
       if (message.type === 'config') answer({ type: 'configured', error: null });
     },
   };
-  server = new LinkServer(join(dir, 'vrrp.sock'), handlers, () => undefined);
+  server = new LinkServer(
+    listenOn(join(dir, 'vrrp.sock'), () => undefined),
+    handlers,
+    () => undefined,
+  );
 });
 
 afterEach(async () => {
