@@ -14,6 +14,7 @@ import { planHostChanges } from '../../src/controller/host/operations/host-chang
 import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
+import { getDefaultTimeoutMs } from '../../src/controller/transport/ssh/root-shell.ts';
 import { CONTEXT } from '../controller/host/operations/host-facts-fixture.ts';
 import {
   type FirewalledDirector,
@@ -188,8 +189,11 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
     }, SETUP_TIMEOUT_MS);
     afterAll(() => director.stop());
 
-    const run = (commands) =>
-      director.sh(`${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`, '-c');
+    /** Allows as much time as an apply does, which grows with the number of commands. */
+    function run(commands) {
+      const script = `${PRELUDE}\nrun() {\n:\n${commands.map(renderForShell).join('')}}\nrun`;
+      return director.sh(script, '-c', getDefaultTimeoutMs([{ commands }]));
+    }
 
     const listCommands = (desired, facts) =>
       planHostChanges(desired, facts, CONTEXT).steps.flatMap(({ name, commands }) =>

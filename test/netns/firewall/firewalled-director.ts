@@ -89,16 +89,18 @@ export type FirewalledDirector = Awaited<ReturnType<typeof startFirewalledDirect
 export async function startFirewalledDirector() {
   const packages = await unpackPackages(['firewalld', 'ufw', 'iptables']);
   const env = { PATH: '/usr/sbin:/usr/bin', LC_ALL: 'C.UTF-8', PYTHONPYCACHEPREFIX: `${packages}/python-cache` };
+  // With an inherited PYTHONDONTWRITEBYTECODE, each firewall-cmd would compile all its modules again.
+  const run = execa({ env, extendEnv: false });
   const flags = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  const holder = execa('unshare', [...flags, 'sh', '-euc', SETUP_SCRIPT, 'sh', packages], { env, reject: false });
+  const holder = run('unshare', [...flags, 'sh', '-euc', SETUP_SCRIPT, 'sh', packages], { reject: false });
   const ready = new Promise((resolve) => holder.stdout.once('data', () => resolve(null)));
   const failure = await Promise.race([ready, holder]);
   if (failure !== null) throw new Error(`cannot set up the director: ${failure.stderr}`);
   const pid = readFileSync(`/proc/${holder.pid}/task/${holder.pid}/children`, 'utf8').trim();
 
-  async function sh(script: string, flags = '-ec') {
+  async function sh(script: string, flags = '-ec', timeout = COMMAND_TIMEOUT_MS) {
     const args = ['--target', pid, '--net', '--mount', '--pid', 'sh', flags, script];
-    return (await execa('nsenter', args, { env, timeout: COMMAND_TIMEOUT_MS })).stdout;
+    return (await run('nsenter', args, { timeout })).stdout;
   }
 
   async function readFacts(more = {}) {
