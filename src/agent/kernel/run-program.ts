@@ -24,7 +24,13 @@ const TIMEOUT_MS = 30_000;
  */
 export function runProgram(file: string, args: readonly string[], input = ''): Promise<ProgramResult> {
   return new Promise((resolve) => {
-    const child = spawn(file, args, { env: { PATH, LC_ALL: 'C' }, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });
+    const child = spawn(file, args, { env: { PATH, LC_ALL: 'C' } });
+    // The `timeout` option of spawn keeps its timer running if the program cannot be started.
+    const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
+    const finish = (result: ProgramResult): void => {
+      clearTimeout(timer);
+      resolve(result);
+    };
     let [stdout, stderr] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       stdout += text;
@@ -32,8 +38,8 @@ export function runProgram(file: string, args: readonly string[], input = ''): P
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       stderr += text;
     });
-    child.on('error', (error) => resolve({ status: 127, stdout, stderr: error.message }));
-    child.on('close', (status) => resolve({ status, stdout, stderr }));
+    child.on('error', (error) => finish({ status: 127, stdout, stderr: error.message }));
+    child.on('close', (status) => finish({ status, stdout, stderr }));
     // Ignore EPIPE from a program that exits without reading. Its exit code reports the failure.
     child.stdin.on('error', () => {});
     child.stdin.end(input);

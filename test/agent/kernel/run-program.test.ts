@@ -1,0 +1,17 @@
+/** Runs real programs through the agent's runner. */
+import { execa } from 'execa';
+import { expect, it } from 'vitest';
+
+const MODULE = new URL('../../../src/agent/kernel/run-program.ts', import.meta.url).href;
+
+it.each([
+  ['false', 1],
+  ['no-such-program', 127],
+])('leaves no timer that keeps the process alive after %s', async (program, status) => {
+  const script = `const { runProgram } = await import(${JSON.stringify(MODULE)});
+    const { status } = await runProgram(process.argv[1], []);
+    console.log(JSON.stringify({ status, hasTimer: process.getActiveResourcesInfo().includes('Timeout') }));
+    process.exit();`;
+  const { stdout } = await execa(process.execPath, ['-e', script, program], { timeout: 20_000 });
+  expect(JSON.parse(stdout)).toEqual({ status, hasTimer: false });
+});
