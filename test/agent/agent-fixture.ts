@@ -167,11 +167,12 @@ export class AgentFixture {
     return agentState.parse((await this.request('GET', '/v1/state')).json);
   }
 
-  /** Returns a service's kernel weights in the form `127.0.0.21:80=1 …`. */
+  /** Returns a service's kernel weights, oldest first, in the form `127.0.0.21:80=1 …`. */
   async weights(key = 'tcp 10.77.1.100:80'): Promise<string> {
     const entry = (await this.ipvs.read()).find(({ service }) => serviceKey(service.id) === key);
     if (entry === undefined) return 'none';
     return entry.destinations
+      .toReversed()
       .map(({ destination }) => `${destinationKey(destination)}=${destination.weight}`)
       .join(' ');
   }

@@ -86,6 +86,14 @@ it('announces from a new director only when it has the drains and the connection
   expect([lb2.announcementNetwork.on('lvs0'), lb2.connectionTable.loaded.length]).toEqual([{ [ROUTED_VIP]: 10 }, 3]);
 });
 
+it('leaves the mh table of an announced VIP alone once it is complete', async () => {
+  const { cluster, agents } = await start(BGP, ['lb1']);
+  const { changes } = agents[0].ipvs;
+  expect(changes.splice(0)).toContainEqual(expect.objectContaining({ op: 'new-destination' }));
+  await cluster.run(10);
+  expect(changes).toEqual([]);
+});
+
 it('saves a hold when its own disk has space again, and keeps it and the role over a restart', async () => {
   const { cluster, agents, roles } = await start(VRRP);
   const [lb1] = agents;

@@ -308,7 +308,9 @@ describe('slow start', () => {
   it('resumes from the current weight after an agent restart', async () => {
     await startServing(`${NO_FAIL_OPEN}    slow_start: 1h\n`, '127.0.0.21:80=1 127.0.0.22:80=1 127.0.0.23:80=1');
     const id = (await agent.ipvs.read())[0]!.service.id;
-    const found = (await agent.ipvs.read())[0]!.destinations[2]!.destination;
+    const found = (await agent.ipvs.destinations(id)).find(
+      (own) => own.destination.address === '127.0.0.23',
+    ).destination;
     await agent.stop();
     await agent.ipvs.apply([{ op: 'set-destination', id, destination: { ...found, weight: 2 } }]);
     const before = agent.ipvs.changes.length;

@@ -15,13 +15,9 @@ import { storedConfig } from '../stored-config-fixture.ts';
 const root = mkdtempSync(`${tmpdir()}/lvs-hash-`);
 afterAll(() => rmSync(root, { recursive: true }));
 
-/** Like the kernel, it lists the newest destination first and remembers the last weight above 0. */
+/** Like the kernel, it remembers the last weight above 0. */
 class HashingIpvs extends FakeIpvs {
   hashWeights = new Map();
-
-  async read() {
-    return (await super.read()).map((entry) => ({ ...entry, destinations: entry.destinations.toReversed() }));
-  }
 
   apply(changes) {
     for (const { op, destination } of changes) {

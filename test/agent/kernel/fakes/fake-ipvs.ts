@@ -1,4 +1,4 @@
-/** An in-memory IPVS table that rejects the same changes as the kernel. */
+/** An in-memory IPVS table that rejects the same changes as the kernel, and also lists the newest destination first. */
 
 import type { Ipvs, IpvsInfo } from '../../../../src/agent/kernel/ipvs.ts';
 import { toChangeError } from '../../../../src/agent/kernel/ipvs-error.ts';
@@ -45,14 +45,14 @@ export class FakeIpvs implements Ipvs {
     this.#assertLoaded('read IPVS table');
     this.#entries ??= [...this.#services.values()].map(({ entry, destinations }) => ({
       ...entry,
-      destinations: [...destinations.values()],
+      destinations: [...destinations.values()].reverse(),
     }));
     return this.#entries;
   }
 
   async destinations(id: ServiceId): Promise<readonly DestinationEntry[]> {
     this.#assertLoaded('read IPVS destinations');
-    return [...(this.#services.get(serviceKey(id))?.destinations.values() ?? [])];
+    return [...(this.#services.get(serviceKey(id))?.destinations.values() ?? [])].reverse();
   }
 
   async apply(changes: readonly IpvsChange[]): Promise<readonly (KernelError | undefined)[]> {
