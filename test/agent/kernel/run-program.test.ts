@@ -1,6 +1,7 @@
 /** Runs real programs through the agent's runner. */
 import { execa } from 'execa';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { runProgram } from '../../../src/agent/kernel/run-program.ts';
 
 const MODULE = new URL('../../../src/agent/kernel/run-program.ts', import.meta.url).href;
 
@@ -14,4 +15,12 @@ it.each([
     process.exit();`;
   const { stdout } = await execa(process.execPath, ['-e', script, program], { timeout: 20_000 });
   expect(JSON.parse(stdout)).toEqual({ status, hasTimer: false });
+});
+
+it('kills a program that still runs after 30 seconds', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => vi.useRealTimers());
+  const result = runProgram('sleep', ['10']);
+  vi.advanceTimersByTime(30_000);
+  expect(await result).toEqual({ status: null, stdout: '', stderr: '' });
 });
