@@ -57,12 +57,15 @@ it('restrains and guards a director that boots without a network', async () => {
   lb1.reachesRealservers = false;
   agents.unshift(lb1);
   await cluster.run(30);
-  expect([roles(), lb1.firewall.refusalRules.length]).toEqual(['MASTER MASTER BACKUP', 2]);
+  expect([roles(), lb1.firewall.guardRules]).toMatchObject([
+    'MASTER MASTER BACKUP',
+    [{ kind: 'refusal' }, { kind: 'syn' }],
+  ]);
   cluster.segment.lan.delaysMs = () => [0];
   cluster.datagrams.cut.clear();
   lb1.reachesRealservers = true;
   await cluster.run(10);
-  expect([roles(), lb1.firewall.refusalRules]).toEqual(['BACKUP MASTER BACKUP', []]);
+  expect([roles(), lb1.firewall.guardRules]).toEqual(['BACKUP MASTER BACKUP', []]);
 });
 
 it('announces from a new director only when it has the drains and the connections', async () => {

@@ -6,13 +6,13 @@ import { startFirewalledDirector } from './firewall/firewalled-director.ts';
 
 const PROGRAM = [process.execPath, `${import.meta.dirname}/firewall/refusal-program.ts`].map(quote).join(' ');
 /** The answers of an open TCP port, a closed TCP port and a closed UDP port. */
-const [NORMAL, GUARDED] = ['served refused refused', 'served silent silent'];
+const [NORMAL, GUARDED, SILENT_PORT] = ['served refused refused', 'served silent silent', 'silent refused refused'];
 /** The realserver behind the director has no open port. */
 const UNGUARDED = [NORMAL, NORMAL, NORMAL, 'refused refused refused', NORMAL];
 
 describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER', () => {
   it.for(['nftables', 'iptables-legacy'])(
-    'drop only the refusals from its VIPs and the replies from the ports of realservers with %s',
+    'drop only the refusals and first SYNs of its VIPs, and the replies from the ports of realservers with %s',
     { timeout: 300_000 },
     async (backend, { expect, onTestFinished }) => {
       const director = await startFirewalledDirector();
@@ -20,8 +20,12 @@ describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER',
       if (backend !== 'nftables') await director.sh('rm /usr/sbin/nft');
       expect(JSON.parse((await director.sh(PROGRAM)).replace('RESULT ', ''))).toEqual({
         isInstalled: [true, true],
-        guarded: [GUARDED, GUARDED, NORMAL, 'silent refused refused', 'silent refused refused'],
+        guarded: [GUARDED, GUARDED, NORMAL, SILENT_PORT, SILENT_PORT],
         localCheck: 'served',
+        delayed: ['silent silent refused', 'silent silent refused', ...UNGUARDED.slice(2)],
+        afterDelay: UNGUARDED,
+        isUnchanged: true,
+        delayedAgain: ['silent silent silent', 'silent silent silent', NORMAL, SILENT_PORT, SILENT_PORT],
         restarted: UNGUARDED,
         destroyed: UNGUARDED,
       });

@@ -1,13 +1,13 @@
 /** Keeps the firewall rules of the refusal guard (decisions/refusal-guard.ts) in the kernel. */
 
-import type { Address } from '../../model/address.ts';
 import { getTranslatedPort } from '../../model/config/listener-checks.ts';
 import { hasSeveralPorts } from '../../model/config/listeners.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
+import type { GuardDecision } from '../decisions/refusal-guard.ts';
 import type { Clock } from '../kernel/clock.ts';
-import type { Firewall, Refusal, ReplySource } from '../kernel/firewall.ts';
+import type { Firewall, GuardRule } from '../kernel/firewall.ts';
 import { ListedRules } from '../kernel/listed-rules.ts';
 import type { Journal } from '../runtime/journal.ts';
 
@@ -17,25 +17,24 @@ const RETRY_MS = 10_000;
 export interface RefusalRulesOptions {
   readonly clock: Clock;
   readonly journal: Journal;
-  readonly firewall: Pick<Firewall, 'refusals' | 'untranslatedReplies'>;
+  readonly firewall: Pick<Firewall, 'guard'>;
   readonly view: AgentView;
 }
 
 export class RefusalRules {
   readonly #options: RefusalRulesOptions;
-  readonly #refusalRules: ListedRules<Refusal>;
-  readonly #replyRules: ListedRules<ReplySource>;
+  readonly #rules: ListedRules<GuardRule>;
   readonly #mutex = createSemaphore(1);
   #error: string | null = null;
   #retryAtMs = 0;
-  /** The VIPs of the last write, or null before the first, which removes the rules of an earlier agent. */
-  #written: string | null = null;
+  /** The last decision as JSON, or null before the first, which removes the rules of an earlier agent. */
+  #decided: string | null = null;
+  #desired: readonly GuardRule[] = [];
   #isStopped = false;
 
   constructor(options: RefusalRulesOptions) {
     this.#options = options;
-    this.#refusalRules = new ListedRules(options.firewall.refusals);
-    this.#replyRules = new ListedRules(options.firewall.untranslatedReplies);
+    this.#rules = new ListedRules(options.firewall.guard);
   }
 
   get alarms(): string[] {
@@ -43,9 +42,17 @@ export class RefusalRules {
   }
 
   /** Call this about once a second. */
-  update(vips: readonly Address[]): void {
-    const isRetryDue = (this.#error !== null || vips.length > 0) && this.#options.clock.now() >= this.#retryAtMs;
-    if (!this.#isStopped && (isRetryDue || vips.join() !== this.#written)) void this.#write(vips);
+  update({ vips, delayedVips, delayMs }: GuardDecision): void {
+    const { clock, view } = this.#options;
+    const decided = JSON.stringify([vips, delayedVips]);
+    const isRetryDue = (this.#error !== null || vips.length > 0) && clock.now() >= this.#retryAtMs;
+    if (this.#isStopped || (!isRetryDue && decided === this.#decided)) return;
+    [this.#decided, this.#retryAtMs] = [decided, clock.now() + RETRY_MS];
+    void this.#write([
+      ...vips.map((address) => ({ kind: 'refusal', address }) as const),
+      ...(vips.length === 0 ? [] : listReplyRules(view.stored?.config.services ?? [])),
+      ...delayedVips.map((address) => ({ kind: 'syn', address, seconds: Math.ceil(delayMs / 1000) }) as const),
+    ]);
   }
 
   stop(): Promise<void> {
@@ -53,41 +60,35 @@ export class RefusalRules {
     return this.#write([]);
   }
 
-  #write(vips: readonly Address[]): Promise<void> {
-    const { clock, journal, view } = this.#options;
-    const refusals = vips.flatMap((vip) => (['reset', 'unreachable'] as const).map((kind) => ({ vip, kind })));
-    const sources = vips.length === 0 ? [] : listReplySources(view.stored?.config.services ?? []);
-    [this.#written, this.#retryAtMs] = [vips.join(), clock.now() + RETRY_MS];
+  /** A write that has had to wait uses the latest rules, so that a slow firewall does not fall behind. */
+  #write(rules: readonly GuardRule[]): Promise<void> {
+    this.#desired = rules;
     return this.#mutex.run(async () => {
-      const errors = [await tryReconcile(this.#refusalRules, refusals), await tryReconcile(this.#replyRules, sources)];
-      const error = errors.find((message) => message !== null) ?? null;
-      if (error !== null && error !== this.#error)
-        journal.log('warning', 'vrrp.refusal_rules_failed', `${error}; the agent will retry`);
-      this.#error = error;
+      try {
+        await this.#rules.reconcile(this.#desired);
+        this.#error = null;
+      } catch (error) {
+        const { message } = error as Error;
+        if (message !== this.#error)
+          this.#options.journal.log('warning', 'vrrp.refusal_rules_failed', `${message}; the agent will retry`);
+        this.#error = message;
+      }
     });
   }
-}
-
-/** @returns the error message, or null */
-function tryReconcile<Rule>(rules: ListedRules<Rule>, desired: readonly Rule[]): Promise<string | null> {
-  return rules.reconcile(desired).then(
-    () => null,
-    ({ message }: Error) => message,
-  );
 }
 
 /**
  * Port ranges are left out, because they can include the source ports of the realserver's own connections. UDP has no
  * connection to reset.
  */
-function listReplySources(services: readonly ServiceConfig[]): ReplySource[] {
-  const sources = new Map<string, ReplySource>();
+function listReplyRules(services: readonly ServiceConfig[]): GuardRule[] {
+  const sources = new Map<string, GuardRule>();
   for (const service of services.filter(({ mode }) => mode === 'nat'))
     for (const listener of service.listen.filter(({ protocol }) => protocol !== 'udp'))
       for (const destination of service.realservers) {
         const [{ address }, { protocol }] = [destination, listener];
         const port = getTranslatedPort(service, destination) ?? (hasSeveralPorts(listener) ? null : listener.port);
-        if (port !== null) sources.set(`${protocol} ${address} ${port}`, { address, protocol, port });
+        if (port !== null) sources.set(`${protocol} ${address} ${port}`, { kind: 'reply', address, protocol, port });
       }
   return [...sources.values()];
 }

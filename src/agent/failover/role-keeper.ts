@@ -72,7 +72,7 @@ export class RoleKeeper {
 
   updateGuard(): void {
     this.#guard = decideGuard(takeSnapshot(this.#options.view), this.#guard);
-    this.#refusalRules.update(this.#guard.vips);
+    this.#refusalRules.update(this.#guard);
   }
 
   /** Call this only after a reconciliation, when the table has the latest check results. */

@@ -39,14 +39,11 @@ export interface SyncChannel {
   readonly port: number;
 }
 
-/** A TCP reset or an ICMP "port unreachable" that the director itself sends from a VIP. */
-export interface Refusal {
-  readonly vip: Address;
-  readonly kind: 'reset' | 'unreachable';
-}
-
-/** The address and port from which a NAT realserver replies. */
-export type ReplySource = Pick<MarkRule, 'address' | 'protocol' | 'port'>;
+/** A rule of a MASTER that may be cut off (refusal-scripts.ts). `address` is a VIP, or for a reply its realserver. */
+export type GuardRule =
+  | { readonly kind: 'refusal'; readonly address: Address }
+  | ({ readonly kind: 'reply' } & Pick<MarkRule, 'address' | 'protocol' | 'port'>)
+  | { readonly kind: 'syn'; readonly address: Address; readonly seconds: number };
 
 export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
@@ -68,10 +65,8 @@ export interface Firewall {
   readonly syncEchoes: RuleGroup<SyncChannel>;
   /** The rules that keep requests out of connection tracking. */
   readonly untracked: RuleGroup<ListenerMatch>;
-  /** The rules that keep a MASTER that is cut off from refusing clients. */
-  readonly refusals: RuleGroup<Refusal>;
-  /** The rules that keep such a MASTER from forwarding the NAT replies that IPVS has not translated. */
-  readonly untranslatedReplies: RuleGroup<ReplySource>;
+  /** The rules that keep a MASTER that is cut off from breaking connections. */
+  readonly guard: RuleGroup<GuardRule>;
 }
 
 export function areSameRules(left: readonly (MarkRule | undefined)[], right: readonly MarkRule[]): boolean {

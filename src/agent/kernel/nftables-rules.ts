@@ -16,12 +16,14 @@ export function buildNftTableScript(
   name: readonly string[],
   { type, hook, priority }: { readonly type: string; readonly hook: string; readonly priority: number | string },
   rules: readonly string[],
+  sets: readonly string[] = [],
 ): string {
   const table = `table ${name.join(' ')}`;
   const removal = `add ${table}\ndelete ${table}\n`;
   if (rules.length === 0) return removal;
   const lines = rules.map((rule) => `    ${rule}\n`).join('');
-  return `${removal}${table} {\n  chain ${hook} {\n    type ${type} hook ${hook} priority ${priority}; policy accept;\n${lines}  }\n}\n`;
+  const head = `${removal}${table} {\n${sets.map((set) => `  set ${set}\n`).join('')}`;
+  return `${head}  chain ${hook} {\n    type ${type} hook ${hook} priority ${priority}; policy accept;\n${lines}  }\n}\n`;
 }
 
 /** The chain runs in prerouting at mangle priority, because IPVS reads the mark later, in the input hook. */

@@ -1,54 +1,84 @@
 /**
- * Formats the rules of a MASTER that may be cut off (decisions/refusal-guard.ts). Does no I/O.
+ * Formats the rules of a MASTER that may be cut off (decisions/refusal-guard.ts). One script has them all, because a
+ * busy director needs a second for each firewall command, and the network can return at any time. Does no I/O.
  *
  * - The refusal rules drop what the director itself sends from a VIP: the TCP reset for an unknown connection, and the
  *   ICMP error for a service without realservers.
  * - The reply rules drop what leaves the director from a NAT realserver's port. They run after IPVS, so the replies of
  *   known connections are already from the VIP. The health checks of a local realserver use `lo`, and must get through.
+ * - The SYN rules drop new TCP connections for some seconds from the first one. The kernel keeps that time, so clients
+ *   are served even if the agent dies.
  */
 import { getFamily } from '../../model/address.ts';
-import type { Refusal, ReplySource } from './firewall.ts';
+import type { GuardRule } from './firewall.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
 import { buildNftTableScript } from './nftables-rules.ts';
 
-export const NFT_REFUSAL_TABLE = ['inet', 'lvs_agent_refusal'] as const;
-export const IPTABLES_REFUSAL_CHAIN: IptablesChain = { table: 'mangle', hook: 'OUTPUT', name: 'LVS-AGENT-REFUSAL' };
-export const NFT_REPLY_TABLE = ['inet', 'lvs_agent_reply'] as const;
-export const IPTABLES_REPLY_CHAIN: IptablesChain = { table: 'mangle', hook: 'POSTROUTING', name: 'LVS-AGENT-REPLY' };
+/** The SYN rules come last, so that iptables commits the others even if the kernel lacks xt_recent. */
+export const GUARD_PARTS = (
+  [
+    ['refusal', 'output'],
+    ['reply', 'postrouting'],
+    ['syn', 'input'],
+  ] as const
+).map(([kind, hook]) => {
+  const chain: IptablesChain = { table: 'mangle', hook: hook.toUpperCase(), name: `LVS-AGENT-${kind.toUpperCase()}` };
+  return { kind, hook, table: ['inet', `lvs_agent_${kind}`], chain };
+});
 
-export function buildNftRefusalScript(refusals: readonly Refusal[]): string {
-  const rules = refusals.map(({ vip, kind }) => {
-    const [ip, icmp] = getFamily(vip) === 4 ? ['ip', 'icmp'] : ['ip6', 'icmpv6'];
-    const unreachable = `${icmp} type destination-unreachable ${icmp} code port-unreachable`;
-    return `${ip} saddr ${vip} ${kind === 'reset' ? 'tcp flags & rst == rst' : unreachable} drop`;
-  });
-  return buildNftTableScript(NFT_REFUSAL_TABLE, { type: 'filter', hook: 'output', priority: -150 }, rules);
+/** Both backends have this many lines for the rules. */
+export function countGuardLines(rules: readonly GuardRule[]): number {
+  return rules.flatMap(formatNftLines).length;
+}
+
+export function buildNftGuardScript(rules: readonly GuardRule[]): string {
+  return GUARD_PARTS.map(({ kind, hook, table }) => {
+    const lines = rules.filter((rule) => rule.kind === kind).flatMap(formatNftLines);
+    const sets = kind === 'syn' ? ['seen', 'waiting'].map((name) => `${name} { type inet_proto; flags timeout; }`) : [];
+    return buildNftTableScript(table, { type: 'filter', hook, priority: -150 }, lines, sets);
+  }).join('');
+}
+
+function formatNftLines(rule: GuardRule): string[] {
+  const [ip, icmp] = getFamily(rule.address) === 4 ? ['ip', 'icmp'] : ['ip6', 'icmpv6'];
+  const from = `${ip} saddr ${rule.address}`;
+  if (rule.kind === 'reply') return [`oifname != "lo" ${from} ${rule.protocol} sport ${rule.port} drop`];
+  if (rule.kind === 'refusal')
+    return [
+      `${from} tcp flags & rst == rst drop`,
+      `${from} ${icmp} type destination-unreachable ${icmp} code port-unreachable drop`,
+    ];
+  // All packets have the same key, so each set is a single flag.
+  const key = 'meta l4proto';
+  const syn = `iifname != "lo" ${ip} daddr ${rule.address} tcp flags & (syn | ack) == syn ${key}`;
+  return [
+    `${syn} != @seen add @seen { ${key} } add @waiting { ${key} timeout ${rule.seconds}s }`,
+    `${syn} @waiting drop`,
+  ];
 }
 
 /**
  * @param saved - the output of `iptables-legacy-save -t mangle` for the address family
  * @returns undefined if there is nothing to write or remove
  */
-export function buildIptablesRefusalScript(refusals: readonly Refusal[], saved: string): string | undefined {
-  const rules = refusals.map(({ vip, kind }) => {
-    const icmp = getFamily(vip) === 4 ? 'icmp' : 'icmpv6';
-    const match = kind === 'reset' ? 'tcp --tcp-flags RST RST' : `${icmp} --${icmp}-type port-unreachable`;
-    return `-s ${vip} -p ${match} -j DROP`;
-  });
-  return buildChainScript(IPTABLES_REFUSAL_CHAIN, rules, saved);
-}
-
-export function buildNftReplyScript(sources: readonly ReplySource[]): string {
-  const rules = sources.map(({ address, protocol, port }) => {
-    const ip = getFamily(address) === 4 ? 'ip' : 'ip6';
-    return `oifname != "lo" ${ip} saddr ${address} ${protocol} sport ${port} drop`;
-  });
-  return buildNftTableScript(NFT_REPLY_TABLE, { type: 'filter', hook: 'postrouting', priority: -150 }, rules);
-}
-
-export function buildIptablesReplyScript(sources: readonly ReplySource[], saved: string): string | undefined {
-  const rules = sources.map(
-    ({ address, protocol, port }) => `-s ${address} ! -o lo -p ${protocol} --sport ${port} -j DROP`,
+export function buildIptablesGuardScript(rules: readonly GuardRule[], saved: string): string | undefined {
+  const scripts = GUARD_PARTS.map(({ kind, chain }) =>
+    buildChainScript(chain, rules.filter((rule) => rule.kind === kind).flatMap(formatIptablesLines), saved),
   );
-  return buildChainScript(IPTABLES_REPLY_CHAIN, rules, saved);
+  return scripts.join('') || undefined;
+}
+
+function formatIptablesLines(rule: GuardRule): string[] {
+  const { address } = rule;
+  const [icmp, anyAddress] = getFamily(address) === 4 ? ['icmp', '0.0.0.0'] : ['icmpv6', '::'];
+  if (rule.kind === 'reply') return [`-s ${address} ! -o lo -p ${rule.protocol} --sport ${rule.port} -j DROP`];
+  if (rule.kind === 'refusal')
+    return [
+      `-s ${address} -p tcp --tcp-flags RST RST -j DROP`,
+      `-s ${address} -p ${icmp} --${icmp}-type port-unreachable -j DROP`,
+    ];
+  // With this mask, all clients share one entry.
+  const recent = `-m recent --name lvs-agent --mask ${anyAddress}`;
+  const syn = `-d ${address} ! -i lo -p tcp --syn ${recent}`;
+  return [`${syn} ! --rcheck ${recent} --set`, `${syn} --rcheck --seconds ${rule.seconds} -j DROP`];
 }

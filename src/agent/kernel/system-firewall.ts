@@ -32,16 +32,7 @@ import {
   IPTABLES_NOTRACK_CHAIN,
   NFT_NOTRACK_TABLE,
 } from './notrack-scripts.ts';
-import {
-  buildIptablesRefusalScript,
-  buildIptablesReplyScript,
-  buildNftRefusalScript,
-  buildNftReplyScript,
-  IPTABLES_REFUSAL_CHAIN,
-  IPTABLES_REPLY_CHAIN,
-  NFT_REFUSAL_TABLE,
-  NFT_REPLY_TABLE,
-} from './refusal-scripts.ts';
+import { buildIptablesGuardScript, buildNftGuardScript, countGuardLines, GUARD_PARTS } from './refusal-scripts.ts';
 import { type ProgramResult, runProgram } from './run-program.ts';
 import { buildIptablesNatScript, buildNftNatScript, getNftNatTable, IPTABLES_NAT_CHAIN } from './source-nat-scripts.ts';
 import {
@@ -56,7 +47,7 @@ const NAT_OPERATION = 'manage source NAT rules with';
 const ECHO_OPERATION = 'manage the rule for connection sync with';
 const BLOCK_OPERATION = 'manage the rules for blocked clients with';
 const NOTRACK_OPERATION = 'exempt DR and TUN services from connection tracking with';
-const REFUSAL_OPERATION = 'manage the rules for a cut-off MASTER with';
+const GUARD_OPERATION = 'manage the rules for a cut-off MASTER with';
 
 interface Backend extends Omit<Firewall, 'apply' | 'read' | 'hasExactly'> {
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
@@ -81,8 +72,7 @@ export function openFirewall(): Firewall {
     blocks: deferGroup(async () => (await backend()).blocks),
     syncEchoes: deferGroup(async () => (await backend()).syncEchoes),
     untracked: deferGroup(async () => (await backend()).untracked),
-    refusals: deferGroup(async () => (await backend()).refusals),
-    untranslatedReplies: deferGroup(async () => (await backend()).untranslatedReplies),
+    guard: deferGroup(async () => (await backend()).guard),
   };
 }
 
@@ -133,8 +123,12 @@ const nftables: Backend = {
   },
   syncEchoes: createNftGroup(NFT_ECHO_TABLE, ECHO_OPERATION, buildNftEchoScript),
   untracked: createNftGroup(NFT_NOTRACK_TABLE, NOTRACK_OPERATION, buildNftNotrackScript),
-  refusals: createNftGroup(NFT_REFUSAL_TABLE, REFUSAL_OPERATION, buildNftRefusalScript),
-  untranslatedReplies: createNftGroup(NFT_REPLY_TABLE, REFUSAL_OPERATION, buildNftReplyScript),
+  guard: {
+    apply: async (rules) =>
+      toError('nft', await runProgram('nft', ['-f', '-'], buildNftGuardScript(rules)), GUARD_OPERATION),
+    list: async () => (await Promise.all(GUARD_PARTS.map(({ table }) => listNftRules(table, GUARD_OPERATION)))).flat(),
+    count: async (rules) => countGuardLines(rules),
+  },
 };
 
 /** Returns a group that has a table of its own, with one line for each rule. */
@@ -155,7 +149,9 @@ async function listNftRules(table: readonly string[], operation: string): Promis
   if (result.status !== 0 && /No such file or directory/.test(result.stderr)) return [];
   const error = toError('nft', result, operation);
   if (error !== undefined) throw error;
-  const lines = result.stdout.split('\n').map((line) => line.trim());
+  // Packets change the elements of a named set.
+  const withoutSets = result.stdout.replaceAll(/^\tset .*?^\t\}$/gms, '');
+  const lines = withoutSets.split('\n').map((line) => line.trim());
   return lines.filter((line) => !/^(table |chain |type |\}?$)/.test(line));
 }
 
@@ -214,15 +210,7 @@ function openIptables(): Backend {
       buildIptablesNotrackScript,
       ({ address }) => getFamily(address),
     ),
-    refusals: createIptablesGroup(IPTABLES_REFUSAL_CHAIN, REFUSAL_OPERATION, buildIptablesRefusalScript, ({ vip }) =>
-      getFamily(vip),
-    ),
-    untranslatedReplies: createIptablesGroup(
-      IPTABLES_REPLY_CHAIN,
-      REFUSAL_OPERATION,
-      buildIptablesReplyScript,
-      ({ address }) => getFamily(address),
-    ),
+    guard: iptablesGuard,
   };
 }
 
@@ -236,6 +224,19 @@ const iptablesBlocks: Backend['blocks'] = {
     ),
   list: () => listTables('mangle', BLOCK_OPERATION, listIptablesBlockRules),
   count: async (rules) => countIptablesBlockRules(rules),
+};
+
+const iptablesGuard: Backend['guard'] = {
+  apply: (rules) =>
+    rewriteTables('mangle', GUARD_OPERATION, (family, saved) =>
+      buildIptablesGuardScript(
+        rules.filter(({ address }) => getFamily(address) === family),
+        saved,
+      ),
+    ),
+  list: () =>
+    listTables('mangle', GUARD_OPERATION, (saved) => GUARD_PARTS.flatMap(({ chain }) => listWithJump(chain, saved))),
+  count: async (rules) => countGuardLines(rules),
 };
 
 /** Returns a group that has a chain of its own, with one line for each rule. */

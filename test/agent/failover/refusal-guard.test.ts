@@ -1,12 +1,12 @@
 /** Tests when a MASTER stops refusing clients. */
 
 import { setImmediate as settle } from 'node:timers/promises';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { RoleKeeper } from '../../../src/agent/failover/role-keeper.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
-import { createLiveView } from '../view-fixture.ts';
+import { createLiveView, createView } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 const CUT_OFF = { isUnproven: true, failsAllChecks: true };
@@ -46,6 +46,7 @@ function createDirector() {
             advertIntervalMs: 1_000,
             state: world.state,
             lameDuckUntil: world.lameDuckUntil,
+            lastAdvert: world.lastAdvert,
           }),
           instanceReport({ name: 'proven', state: 'MASTER', vips: ['10.77.1.200'] }),
         ],
@@ -61,9 +62,11 @@ function createDirector() {
       guard.updateGuard();
       await settle();
     }
-    return [...new Set(firewall.refusalRules.map(({ vip }) => vip))];
+    return listRules('refusal').map(({ address }) => address);
   };
-  return { guard, firewall, log, run };
+  const listRules = (kind) => firewall.guardRules.filter((rule) => rule.kind === kind);
+  const receiveAdvert = () => Object.assign(world, { lastAdvert: { at: createView(world).wallMs } });
+  return { guard, firewall, log, run, listRules, receiveAdvert };
 }
 
 describe('a MASTER', () => {
@@ -75,11 +78,44 @@ describe('a MASTER', () => {
   });
 
   it('drops the untranslated replies from the single TCP ports of NAT realservers, for the same time', async () => {
-    const { firewall, run } = createDirector();
+    const { listRules, run } = createDirector();
     await run(1, CUT_OFF);
-    expect(firewall.replySources).toEqual([80, 8082].map((port) => ({ address: '10.77.2.21', protocol: 'tcp', port })));
+    expect(listRules('reply')).toMatchObject(
+      [80, 8082].map((port) => ({ address: '10.77.2.21', protocol: 'tcp', port })),
+    );
     await run(3, { failsAllChecks: false });
-    expect(firewall.replySources).toEqual([]);
+    expect(listRules('reply')).toEqual([]);
+  });
+
+  it('delays new connections until the guard ends, also after it has heard the other MASTER', async () => {
+    const { listRules, receiveAdvert, run } = createDirector();
+    await run(1);
+    receiveAdvert();
+    await run(5, CUT_OFF);
+    receiveAdvert();
+    await run(2, { failsAllChecks: false, state: 'BACKUP', lameDuckUntil: 600_000 });
+    expect(listRules('syn')).toEqual([{ kind: 'syn', address: VIP, seconds: 3 }]);
+    await run(1);
+    expect(listRules('syn')).toEqual([]);
+  });
+
+  it('does not delay the clients of fail-open if the checks failed before the other MASTER did', async () => {
+    const { listRules, receiveAdvert, run } = createDirector();
+    await run(5, { state: 'BACKUP', failsAllChecks: true });
+    receiveAdvert();
+    expect(await run(5, { ...CUT_OFF, state: 'MASTER' })).toEqual([VIP]);
+    expect(listRules('syn')).toEqual([]);
+  });
+
+  it('writes all rules at once, and skips a decision that a slow firewall has not begun', async () => {
+    const { firewall, run } = createDirector();
+    const slow = Promise.withResolvers();
+    const apply = vi.spyOn(firewall.guard, 'apply').mockReturnValueOnce(slow.promise);
+    for (const state of ['MASTER', 'BACKUP', 'MASTER']) await run(1, { ...CUT_OFF, state });
+    slow.resolve();
+    await run(1);
+    const written = apply.mock.calls.map(([rules]) => rules.map(({ kind }) => kind).join());
+    expect(new Set(written)).toEqual(new Set(['refusal,reply,reply,syn']));
   });
 
   it('refuses clients after a real crash, and if only its realservers have failed', async () => {
@@ -103,7 +139,7 @@ describe('a MASTER', () => {
 
   it('removes the rules of an earlier agent, and its own when it stops', async () => {
     const { guard, firewall, run } = createDirector();
-    firewall.refusalRules = [{ vip: VIP, kind: 'reset' }];
+    firewall.guardRules = [{ kind: 'refusal', address: VIP }];
     expect(await run(1)).toEqual([]);
     expect(await run(1, CUT_OFF)).toEqual([VIP]);
     await guard.stop();
@@ -113,7 +149,7 @@ describe('a MASTER', () => {
   it('restores the rules if another program removes them', async () => {
     const { firewall, run } = createDirector();
     await run(1, CUT_OFF);
-    firewall.refusalRules = [];
+    firewall.guardRules = [];
     expect(await run(10)).toEqual([VIP]);
   });
 

@@ -6,6 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { ListedRules } from '../../../src/agent/kernel/listed-rules.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
@@ -14,6 +16,7 @@ import { printResult } from '../kernel/namespace.ts';
 const VIPS = ['10.77.1.100', 'fd77:1::100'];
 const [REALSERVER, LOCAL_REALSERVER] = ['10.77.2.21', 'fd77:1::11'];
 const [OPEN_PORT, CLOSED_PORT] = [80, 81];
+const DELAY_SECONDS = 3;
 
 async function readAnswer(socket, event) {
   const outcome = await once(socket, event, { signal: AbortSignal.timeout(1_500) }).then(
@@ -40,21 +43,44 @@ async function runDirector() {
   await once(server, 'listening');
   const client = ['netns', 'exec', 'front', process.execPath, import.meta.filename, 'client'];
   const visit = () => JSON.parse(execFileSync('ip', client, { encoding: 'utf8' }));
-  const rules = VIPS.flatMap((vip) => ['reset', 'unreachable'].map((kind) => ({ vip, kind })));
-  const sources = [REALSERVER, LOCAL_REALSERVER].map((address) => ({ address, protocol: 'tcp', port: OPEN_PORT }));
-  const install = async (refusals, replies) => [
-    await new ListedRules(openFirewall().refusals).reconcile(refusals),
-    await new ListedRules(openFirewall().untranslatedReplies).reconcile(replies),
+  const rules = [
+    ...VIPS.map((address) => ({ kind: 'refusal', address })),
+    ...[REALSERVER, LOCAL_REALSERVER].map((address) => ({ kind: 'reply', address, protocol: 'tcp', port: OPEN_PORT })),
   ];
+  const listDelays = (seconds) => VIPS.map((address) => ({ kind: 'syn', address, seconds }));
+  const install = (desired) => new ListedRules(openFirewall().guard).reconcile(desired);
   execFileSync('ip', ['-n', 'front', 'route', 'add', REALSERVER, 'via', '10.77.1.11']);
-  const isInstalled = await install(rules, sources);
+  const isInstalled = [await install(rules)];
   const guarded = visit();
   const localCheck = await readAnswer(connect(OPEN_PORT, LOCAL_REALSERVER), 'connect');
-  await install([], []);
+  isInstalled.push(await install(listDelays(DELAY_SECONDS)));
+  const listing = await openFirewall().guard.list();
+  // The delay must count from the first connection, and not from the installation.
+  await sleep(DELAY_SECONDS * 1_000);
+  const delayed = visit();
+  await sleep(DELAY_SECONDS * 1_000);
+  const afterDelay = visit();
+  // Another program's change makes the agent list its rules again.
+  execFileSync('sh', ['-c', 'nft add table inet other || iptables-legacy -t mangle -N other'], { stdio: 'ignore' });
+  const isUnchanged = isDeepStrictEqual(await openFirewall().guard.list(), listing);
+  await install([]);
+  await install([...rules, ...listDelays(600)]);
+  const delayedAgain = visit();
+  await install([]);
   const restarted = visit();
-  await install(rules, sources);
+  await install([...rules, ...listDelays(600)]);
   execFileSync('sh', ['-c', `remove() {\n${REMOVE_AGENT_RULES_SCRIPT}\n}; remove`]);
-  printResult({ isInstalled, guarded, localCheck, restarted, destroyed: visit() });
+  printResult({
+    isInstalled,
+    guarded,
+    localCheck,
+    delayed,
+    afterDelay,
+    isUnchanged,
+    delayedAgain,
+    restarted,
+    destroyed: visit(),
+  });
   server.close();
 }
 

@@ -46,26 +46,15 @@ export class FakeFirewall implements Firewall {
     count: async (listeners) => listeners.length,
   };
 
-  refusalRules: readonly unknown[] = [];
+  guardRules: readonly unknown[] = [];
 
-  readonly refusals: Firewall['refusals'] = {
+  readonly guard: Firewall['guard'] = {
     apply: async (rules) => {
-      if (this.failure === undefined) this.refusalRules = rules;
+      if (this.failure === undefined) this.guardRules = rules;
       return this.failure;
     },
-    list: async () => this.refusalRules.map((rule) => JSON.stringify(rule)),
+    list: async () => this.guardRules.map((rule) => JSON.stringify(rule)),
     count: async (rules) => rules.length,
-  };
-
-  replySources: readonly unknown[] = [];
-
-  readonly untranslatedReplies: Firewall['untranslatedReplies'] = {
-    apply: async (sources) => {
-      if (this.failure === undefined) this.replySources = sources;
-      return this.failure;
-    },
-    list: async () => this.replySources.map((source) => JSON.stringify(source)),
-    count: async (sources) => sources.length,
   };
 
   #onDeletion = () => {};
