@@ -178,6 +178,7 @@ export class Supervisor {
   #onPeerSync(): void {
     const { roles, keyRotation, resync } = this.components;
     roles.updateHolds();
+    roles.updateReclaims();
     keyRotation.advance();
     resync.update();
     this.#updateRestraints();

@@ -57,6 +57,8 @@ class InProcessAgent {
   readonly announcementNetwork = new FakeAnnouncementNetwork();
   readonly lines = [];
   readonly fs;
+  /** The ARP frames that it has sent. */
+  readonly frames;
   reachesRealservers = true;
   supervisor: Supervisor;
   readonly #cluster: InProcessCluster;
@@ -72,6 +74,7 @@ class InProcessAgent {
       return { close() {} };
     };
     const loop = cluster.segment.createDependencies(stored.self, cluster.segment.kernel(address), this.lines);
+    this.frames = loop.frames.frames;
     startVrrpProcess(
       { config: CONFIG, socket: '/run/vrrp.sock', protections: '/state/hmac.json' },
       { ...loop, afterInput: this.#afterInput, fs: this.fs, listen },

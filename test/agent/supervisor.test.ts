@@ -68,6 +68,35 @@ it('restrains and guards a director that boots without a network', async () => {
   expect([roles(), lb1.firewall.guardRules]).toEqual(['BACKUP MASTER BACKUP', []]);
 });
 
+it.each(['works', 'returns later'])(
+  'announces the VIPs after a second MASTER whose advertisements were all lost, if peer sync %s',
+  async (peerSync) => {
+    const { cluster, agents, roles } = await start(VRRP, ['lb1', 'lb2']);
+    const [lb1] = agents;
+    cluster.segment.lan.delaysMs = () => [];
+    if (peerSync !== 'works') cluster.datagrams.cut.add('10.9.0.2');
+    lb1.frames.length = 0;
+    await cluster.run(10);
+    expect([roles(), lb1.frames.length]).toEqual(['MASTER MASTER', 0]);
+    cluster.segment.lan.delaysMs = (from) => (from === 'lb1' ? [0] : []);
+    await cluster.run(1.1);
+    cluster.datagrams.cut.clear();
+    if (peerSync !== 'works') await cluster.run(1.1);
+    expect([roles(), lb1.frames.length]).toEqual(['MASTER BACKUP', 5]);
+  },
+);
+
+it('announces nothing when the supervisor of either director restarts', async () => {
+  const { cluster, agents } = await start(VRRP, ['lb1', 'lb2']);
+  agents[0].frames.length = 0;
+  for (const agent of agents) {
+    await agent.supervisor.stop();
+    await agent.startSupervisor();
+    await cluster.run(10);
+  }
+  expect(agents[0].frames).toEqual([]);
+});
+
 it('announces from a new director only when it has the drains and the connections', async () => {
   const { cluster, agents } = await start(BGP, ['lb1']);
   const [lb1] = agents;

@@ -4,6 +4,7 @@ import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.t
 import { takeSnapshot } from '../decisions/agent-view.ts';
 import { decideStepDown, listUnratedVips, type StepDownDecision } from '../decisions/automatic-step-down.ts';
 import { type Deferral, decideHolds, isReady } from '../decisions/holds.ts';
+import { decideReclaims, type ReclaimDecision } from '../decisions/reclaims.ts';
 import { decideGuard, type GuardDecision } from '../decisions/refusal-guard.ts';
 import { decideRestraints, type RestraintDecision } from '../decisions/restraints.ts';
 import { RefusalRules, type RefusalRulesOptions } from './refusal-rules.ts';
@@ -24,6 +25,7 @@ export class RoleKeeper {
   #restraints: RestraintDecision | undefined;
   #stepDown: StepDownDecision | undefined;
   #guard: GuardDecision | undefined;
+  #reclaims: ReclaimDecision | undefined;
 
   constructor(options: RoleKeeperOptions) {
     this.#options = options;
@@ -73,6 +75,11 @@ export class RoleKeeper {
   updateGuard(): void {
     this.#guard = decideGuard(takeSnapshot(this.#options.view), this.#guard);
     this.#refusalRules.update(this.#guard);
+  }
+
+  updateReclaims(): void {
+    this.#reclaims = decideReclaims(takeSnapshot(this.#options.view), this.#reclaims);
+    for (const instance of this.#reclaims.instances) this.#options.vrrpClient.send({ type: 'reclaim', instance });
   }
 
   /** Call this only after a reconciliation, when the table has the latest check results. */

@@ -169,6 +169,7 @@ function toMessage(value: Record<string, unknown>): ToVrrp | undefined {
       return z.validate(yieldSchema, value) ? (value as unknown as ToVrrp) : undefined;
     case 'relay-ready':
     case 'end-lame-duck':
+    case 'reclaim':
       return typeof value['instance'] === 'string' ? { type: value['type'], instance: value['instance'] } : undefined;
     case 'record':
       return typeof value['on'] === 'boolean' ? { type: 'record', on: value['on'] } : undefined;

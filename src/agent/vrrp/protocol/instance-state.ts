@@ -192,7 +192,7 @@ export type InstanceEvent =
    * connections.
    */
   | { readonly type: 'silence'; readonly cause: string }
-  /** Another member of the sync group has kept its role against a second MASTER. */
+  /** Another member of the sync group, or the supervisor, has noticed a second MASTER. */
   | { readonly type: 'reclaim' }
   /** Stops serving old connections after a hand-over, because none remain or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }

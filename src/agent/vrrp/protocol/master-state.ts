@@ -95,7 +95,7 @@ export function reclaim(instance: Instance, nowMs: number): Step {
 }
 
 /** It leaves `reclaimedMs` alone, so that the instance still answers at once if it sees the second MASTER itself. */
-export function onGroupReclaim(instance: Instance, _event: EventOf<'reclaim'>, nowMs: number): Step {
+export function onReclaimRequest(instance: Instance, _event: EventOf<'reclaim'>, nowMs: number): Step {
   const isNeeded = instance.setup.garp.lowerPriority.count > 0 && instance.handingOver === null;
   return isNeeded ? announceReclaim(instance, nowMs) : noEffects(instance);
 }

@@ -38,9 +38,9 @@ import { onRelayReady } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, InstanceEvent, InstanceStateName, Step } from './instance-state.ts';
 import {
   demoteMaster,
-  onGroupReclaim,
   onMasterAdvertisement,
   onMasterTimer,
+  onReclaimRequest,
   reclaim,
   restoreRemovedAddresses,
 } from './master-state.ts';
@@ -124,7 +124,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     demote: demoteMaster,
     'hand-over': onHandOverRequest,
     silence: onGroupTakenOver,
-    reclaim: onGroupReclaim,
+    reclaim: onReclaimRequest,
     'go-on': onHandOverCancelled,
     'addresses-removed': restoreRemovedAddresses,
     setup: reconfigureInstance,

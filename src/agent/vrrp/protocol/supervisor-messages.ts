@@ -60,6 +60,8 @@ export type ToVrrp =
    * The message is sent when those connections have all ended or have been synced to the new MASTER.
    */
   | { readonly type: 'end-lame-duck'; readonly instance: string }
+  /** Tells a MASTER to announce its VIPs as after a second MASTER. Releases before 0.18.0 ignore it. */
+  | { readonly type: 'reclaim'; readonly instance: string }
   /**
    * Starts or stops writing all VRRP events, and the actions that they cause, to a file for later replay
    * (event-recording-format.ts).

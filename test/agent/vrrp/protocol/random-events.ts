@@ -92,7 +92,10 @@ export const event: fc.Arbitrary<RouterEvent> = fc.oneof(
   fc.constant<RouterEvent>({ type: 'ready' }),
   fc.constantFrom<RouterEvent>({ type: 'stop', release: true }, { type: 'stop', release: false }),
   fc.record({ type: fc.constant('yield' as const), instance: name }),
-  fc.record({ type: fc.constantFrom('relay-ready' as const, 'end-lame-duck' as const), instance: name }),
+  fc.record({
+    type: fc.constantFrom('relay-ready' as const, 'end-lame-duck' as const, 'reclaim' as const),
+    instance: name,
+  }),
   fc.record({ type: fc.constant('dropped' as const), instance: name, reason: fc.constant('ttl') }),
   fc.constantFrom(...CHANGED).map((setups) => configured('absent', setups)),
   fc.record({
