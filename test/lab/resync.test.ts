@@ -92,6 +92,8 @@ describe('a director that returns', () => {
   const readMac = (director, device) => sh(lab(), director, `cat /sys/class/net/${device}/address`);
   const countTransitions = async (director) =>
     (await readState(lab(), director)).vrrp.instances.map(({ transitions }) => transitions);
+  const countScheduled = (director) =>
+    sh(lab(), director, `ipvsadm -Ln --stats --exact | awk '$1 == "TCP" { sum += $3 } END { print sum }'`);
 
   /** Lets `away` become MASTER behind ports that do not forward, while the other gets new connections and requests. */
   async function expectNoLoss(away, isTimeToForward, { winsArpRace = false } = {}) {
@@ -107,6 +109,7 @@ describe('a director that returns', () => {
     const requests = startRequests(lab(), URLS.dr, { intervalMs: 50, timeoutMs, freshSource: true });
     await waitForMaster(away);
     await expect.poll(isTimeToForward, WAIT).toBe(true);
+    const scheduled = winsArpRace && (await countScheduled(away));
     await (winsArpRace ? healAndWinArpRace(away) : heal(lab(), away));
     await waitUntilReady(lab(), away);
     const cut = await Promise.all(busy.map(async (load) => (await load.stop()).cutConnections));
@@ -114,6 +117,8 @@ describe('a director that returns', () => {
     console.log(`lost: ${JSON.stringify(result)}; ${away}: ${(await readState(lab(), away)).vrrp.instances[0].cause}`);
     expect(result).toEqual({ idle: NONE_LOST, busy: [0, 0], failed: {} });
     expect(await countTransitions(serving)).toEqual(transitions);
+    // A connection that `away` accepts is lost only if the client moves during the handshake, which is rare.
+    if (winsArpRace) expect(await countScheduled(away)).toBe(scheduled);
   }
 
   /** The worst timing: the director's ARP replies win, and it learns no role or connection for a whole interval. */
@@ -136,14 +141,26 @@ describe('a director that returns', () => {
     await onBoth(`sleep 1; ${changeRules('-D')}`);
   }
 
+  const failsAllChecks = async () => {
+    const { at, checks } = await readState(lab(), 'lb2');
+    return checks.every(({ verdict, since }) => verdict === 'down' && at - since >= 3_000);
+  };
+
   it('resets no connection after it was cut off as the BACKUP with the lower priority', LONG, async () => {
     await run('apply', '--yes');
     await isolate('lb2');
-    const isTimeToForward = async () => {
-      const { at, checks } = await readState(lab(), 'lb2');
-      return checks.every(({ verdict, since }) => verdict === 'down' && at - since >= 3_000);
-    };
-    await expectNoLoss('lb2', isTimeToForward, { winsArpRace: true });
+    await expectNoLoss('lb2', failsAllChecks, { winsArpRace: true });
+  });
+
+  it('keeps no client if the serving one receives none of its advertisements', LONG, async () => {
+    const rule = 'INPUT -p 112 -j DROP';
+    await sh(lab(), 'lb1', `iptables-legacy -I ${rule}`);
+    try {
+      await isolate('lb2');
+      await expectNoLoss('lb2', failsAllChecks, { winsArpRace: true });
+    } finally {
+      await sh(lab(), 'lb1', `iptables-legacy -D ${rule}`);
+    }
   });
 
   it('leaves the role to the serving one if its switch ports forward 12 s late', LONG, async () => {
@@ -167,7 +184,9 @@ describe('a director that returns', () => {
     };
     await expectNoLoss('lb1', isTimeToForward, { winsArpRace: true });
     expect(await sh(lab(), 'web1', 'ip neigh show 10.77.2.1')).toContain(await readMac('lb2', 'eth2'));
-    await expect.poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT).not.toMatch(/LVS-AGENT-(REFUSAL|REPLY)/);
+    await expect
+      .poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT)
+      .not.toMatch(/LVS-AGENT-(REFUSAL|REPLY|SYN)/);
   });
 
   it('does so too if it was cut off as the BACKUP with the higher priority', LONG, async () => {
@@ -258,7 +277,8 @@ describe('the resync', () => {
     expect(resync.copied).toBeGreaterThan(40_000);
     // A few requests can stay established on the MASTER too, because the busy lab loses their last packet.
     const countSurplus = async () => (await countActive(lab(), 'lb2')) - (await countActive(lab(), 'lb1'));
-    await expect.poll(countSurplus, WAIT).toBe(0);
+    // The kernel counts a half-open entry as active, never syncs it, and expires it a little after 60 s.
+    await expect.poll(countSurplus, { ...WAIT, timeout: 90_000 }).toBe(0);
     // The listing skips lines while the closed entries expire.
     const countClosed = () => sh(lab(), 'lb2', 'ipvsadm -Ln | awk \'$1 == "->" { sum += $6 } END { print sum }\'');
     await expect.poll(countClosed, WAIT).toBe('0');
