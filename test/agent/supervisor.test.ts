@@ -59,7 +59,7 @@ it('restrains and guards a director that boots without a network', async () => {
   await cluster.run(30);
   expect([roles(), lb1.firewall.guardRules]).toMatchObject([
     'MASTER MASTER BACKUP',
-    [{ kind: 'refusal' }, { kind: 'syn' }],
+    [{ kind: 'refusal' }, { kind: 'delay' }],
   ]);
   cluster.segment.lan.delaysMs = () => [0];
   cluster.datagrams.cut.clear();

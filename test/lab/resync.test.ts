@@ -186,7 +186,7 @@ describe('a director that returns', () => {
     expect(await sh(lab(), 'web1', 'ip neigh show 10.77.2.1')).toContain(await readMac('lb2', 'eth2'));
     await expect
       .poll(() => sh(lab(), 'lb1', 'iptables-legacy-save'), WAIT)
-      .not.toMatch(/LVS-AGENT-(REFUSAL|REPLY|SYN)/);
+      .not.toMatch(/LVS-AGENT-(REFUSAL|REPLY|DELAY)/);
   });
 
   it('does so too if it was cut off as the BACKUP with the higher priority', LONG, async () => {

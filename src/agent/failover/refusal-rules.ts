@@ -51,7 +51,7 @@ export class RefusalRules {
     void this.#write([
       ...vips.map((address) => ({ kind: 'refusal', address }) as const),
       ...(vips.length === 0 ? [] : listReplyRules(view.stored?.config.services ?? [])),
-      ...delayedVips.map((address) => ({ kind: 'syn', address, seconds: Math.ceil(delayMs / 1000) }) as const),
+      ...delayedVips.map((address) => ({ kind: 'delay', address, seconds: Math.ceil(delayMs / 1000) }) as const),
     ]);
   }
 

@@ -43,7 +43,7 @@ export interface SyncChannel {
 export type GuardRule =
   | { readonly kind: 'refusal'; readonly address: Address }
   | ({ readonly kind: 'reply' } & Pick<MarkRule, 'address' | 'protocol' | 'port'>)
-  | { readonly kind: 'syn'; readonly address: Address; readonly seconds: number };
+  | { readonly kind: 'delay'; readonly address: Address; readonly seconds: number };
 
 export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */

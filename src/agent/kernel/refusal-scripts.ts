@@ -6,20 +6,20 @@
  *   ICMP error for a service without realservers.
  * - The reply rules drop what leaves the director from a NAT realserver's port. They run after IPVS, so the replies of
  *   known connections are already from the VIP. The health checks of a local realserver use `lo`, and must get through.
- * - The SYN rules drop new TCP connections for some seconds from the first one. The kernel keeps that time, so clients
- *   are served even if the agent dies.
+ * - The delay rules drop new TCP connections for some seconds from the first one. The kernel keeps that time, so
+ *   clients are served even if the agent dies.
  */
 import { getFamily } from '../../model/address.ts';
 import type { GuardRule } from './firewall.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
 import { buildNftTableScript } from './nftables-rules.ts';
 
-/** The SYN rules come last, so that iptables commits the others even if the kernel lacks xt_recent. */
+/** The delay rules come last, so that iptables commits the others even if the kernel lacks xt_recent. */
 export const GUARD_PARTS = (
   [
     ['refusal', 'output'],
     ['reply', 'postrouting'],
-    ['syn', 'input'],
+    ['delay', 'input'],
   ] as const
 ).map(([kind, hook]) => {
   const chain: IptablesChain = { table: 'mangle', hook: hook.toUpperCase(), name: `LVS-AGENT-${kind.toUpperCase()}` };
@@ -34,7 +34,8 @@ export function countGuardLines(rules: readonly GuardRule[]): number {
 export function buildNftGuardScript(rules: readonly GuardRule[]): string {
   return GUARD_PARTS.map(({ kind, hook, table }) => {
     const lines = rules.filter((rule) => rule.kind === kind).flatMap(formatNftLines);
-    const sets = kind === 'syn' ? ['seen', 'waiting'].map((name) => `${name} { type inet_proto; flags timeout; }`) : [];
+    const sets =
+      kind === 'delay' ? ['seen', 'waiting'].map((name) => `${name} { type inet_proto; flags timeout; }`) : [];
     return buildNftTableScript(table, { type: 'filter', hook, priority: -150 }, lines, sets);
   }).join('');
 }

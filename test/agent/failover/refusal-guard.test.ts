@@ -94,9 +94,9 @@ describe('a MASTER', () => {
     await run(5, CUT_OFF);
     receiveAdvert();
     await run(2, { failsAllChecks: false, state: 'BACKUP', lameDuckUntil: 600_000 });
-    expect(listRules('syn')).toEqual([{ kind: 'syn', address: VIP, seconds: 3 }]);
+    expect(listRules('delay')).toEqual([{ kind: 'delay', address: VIP, seconds: 3 }]);
     await run(1);
-    expect(listRules('syn')).toEqual([]);
+    expect(listRules('delay')).toEqual([]);
   });
 
   it('does not delay the clients of fail-open if the checks failed before the other MASTER did', async () => {
@@ -104,7 +104,7 @@ describe('a MASTER', () => {
     await run(5, { state: 'BACKUP', failsAllChecks: true });
     receiveAdvert();
     expect(await run(5, { ...CUT_OFF, state: 'MASTER' })).toEqual([VIP]);
-    expect(listRules('syn')).toEqual([]);
+    expect(listRules('delay')).toEqual([]);
   });
 
   it('writes all rules at once, and skips a decision that a slow firewall has not begun', async () => {
@@ -115,7 +115,7 @@ describe('a MASTER', () => {
     slow.resolve();
     await run(1);
     const written = apply.mock.calls.map(([rules]) => rules.map(({ kind }) => kind).join());
-    expect(new Set(written)).toEqual(new Set(['refusal,reply,reply,syn']));
+    expect(new Set(written)).toEqual(new Set(['refusal,reply,reply,delay']));
   });
 
   it('refuses clients after a real crash, and if only its realservers have failed', async () => {

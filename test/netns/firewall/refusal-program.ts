@@ -47,7 +47,7 @@ async function runDirector() {
     ...VIPS.map((address) => ({ kind: 'refusal', address })),
     ...[REALSERVER, LOCAL_REALSERVER].map((address) => ({ kind: 'reply', address, protocol: 'tcp', port: OPEN_PORT })),
   ];
-  const listDelays = (seconds) => VIPS.map((address) => ({ kind: 'syn', address, seconds }));
+  const listDelays = (seconds) => VIPS.map((address) => ({ kind: 'delay', address, seconds }));
   const install = (desired) => new ListedRules(openFirewall().guard).reconcile(desired);
   execFileSync('ip', ['-n', 'front', 'route', 'add', REALSERVER, 'via', '10.77.1.11']);
   const isInstalled = [await install(rules)];
