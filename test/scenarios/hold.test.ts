@@ -56,7 +56,8 @@ describe('a hold', () => {
     );
     await eventually(lastHolds).toEqual([]);
     expect((await agent.state()).holds).toEqual([]);
-    expect(
+    // The hold ends on time, and the next reconciliation logs that.
+    await eventually(() =>
       agent.lines.filter((line) => line.includes('the hold on public placed by ann@ops has expired')),
     ).toHaveLength(1);
   });
