@@ -31,4 +31,17 @@ describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER',
       });
     },
   );
+
+  it('guard both address families if iptables cannot delay', { timeout: 300_000 }, async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const director = await startFirewalledDirector();
+    onTestFinished(director.stop);
+    await director.sh('rm /usr/sbin/nft /usr/lib/*/xtables/libxt_recent.so');
+    expect(JSON.parse((await director.sh(`${PROGRAM} once`)).replace('RESULT ', ''))).toEqual({
+      error: expect.stringContaining('recent'),
+      guarded: [GUARDED, GUARDED, NORMAL, SILENT_PORT, SILENT_PORT],
+    });
+  });
 });

@@ -259,18 +259,22 @@ function createIptablesGroup<Rule>(
   };
 }
 
-/** Changes a table of both address families with the script that `build` makes from its saved content. */
+/**
+ * Changes a table of both address families with the script that `build` makes from its saved content. An error in one
+ * family does not leave the other without its rules.
+ */
 async function rewriteTables(
   table: string,
   operation: string,
   build: (family: Family, saved: string) => string | undefined,
 ): Promise<KernelError | undefined> {
+  let firstError: KernelError | undefined;
   for (const [family, program] of FAMILIES) {
     const saved = await readUsedTable(family, program, table, operation);
     const error = saved instanceof KernelError ? saved : await restore(program, build(family, saved), operation);
-    if (error !== undefined) return error;
+    firstError ??= error;
   }
-  return undefined;
+  return firstError;
 }
 
 async function listTables(table: string, operation: string, list: (saved: string) => string[]): Promise<string[]> {

@@ -1,6 +1,6 @@
 /**
  * Prints how the addresses in firewalled-director.ts answer a client, with and without the agent's rules.
- * With an argument, it is that client.
+ * With the argument `client`, it is that client. With `once`, it only installs all rules and visits.
  */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -50,6 +50,11 @@ async function runDirector() {
   const listDelays = (seconds) => VIPS.map((address) => ({ kind: 'delay', address, seconds }));
   const install = (desired) => new ListedRules(openFirewall().guard).reconcile(desired);
   execFileSync('ip', ['-n', 'front', 'route', 'add', REALSERVER, 'via', '10.77.1.11']);
+  if (process.argv[2] === 'once') {
+    const error = await install([...rules, ...listDelays(DELAY_SECONDS)]).catch(({ message }) => message);
+    printResult({ error, guarded: visit() });
+    return server.close();
+  }
   const isInstalled = [await install(rules)];
   const guarded = visit();
   const localCheck = await readAnswer(connect(OPEN_PORT, LOCAL_REALSERVER), 'connect');
@@ -84,4 +89,4 @@ async function runDirector() {
   server.close();
 }
 
-await (process.argv[2] === undefined ? runDirector() : runClient());
+await (process.argv[2] === 'client' ? runClient() : runDirector());
