@@ -1,5 +1,6 @@
 /** Signs and verifies datagrams with a 32-byte HMAC-SHA256 trailer (RFC 2104). */
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import { createHash, createHmac, createSecretKey, timingSafeEqual } from 'node:crypto';
+import { memoize } from '../../model/memoize.ts';
 
 const SIGNATURE_BYTES = 32;
 
@@ -15,8 +16,11 @@ export function verifyDatagram(datagram: Uint8Array, keys: readonly Uint8Array[]
   return keys.some((key) => timingSafeEqual(computeSignature(bytes, key), signature)) ? bytes : undefined;
 }
 
-function computeSignature(bytes: Uint8Array, key: Uint8Array): Buffer {
-  return createHmac('sha256', key).update(bytes).digest();
+/** Node takes several times as long for an HMAC if it gets the key as bytes. */
+const toKeyObject = memoize((key: Uint8Array) => createSecretKey(key));
+
+export function computeSignature(bytes: Uint8Array | string, key: Uint8Array): Buffer {
+  return createHmac('sha256', toKeyObject(key)).update(bytes).digest();
 }
 
 /** Returns the SHA-256 hash of the text, in hex. */

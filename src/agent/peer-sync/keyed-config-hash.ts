@@ -2,8 +2,8 @@
  * Hides the hash of the configuration in peer sync messages. The configuration contains secrets, so anyone who captured
  * its plain hash could test guesses of a password against it.
  */
-import { createHmac } from 'node:crypto';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
+import { computeSignature } from './datagram-signature.ts';
 
 const PREFIX = 'keyed:';
 
@@ -34,5 +34,5 @@ function mapHashes<Message extends Hashes>(message: Message, convert: (hash: str
  * Computes the HMAC of a hash. The prefix `configuration` ensures that the result is not a valid datagram signature.
  */
 function toKeyedHash(hash: string, key: Uint8Array): string {
-  return PREFIX + createHmac('sha256', key).update(`configuration ${hash}`).digest('hex');
+  return PREFIX + computeSignature(`configuration ${hash}`, key).toString('hex');
 }

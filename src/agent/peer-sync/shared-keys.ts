@@ -13,7 +13,7 @@ const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;
 
 interface Key {
   readonly id: string;
-  readonly hex: string;
+  readonly bytes: Uint8Array;
 }
 
 export class PeerSyncKeys {
@@ -49,7 +49,7 @@ export class PeerSyncKeys {
     const before =
       this.#replaced !== null && this.#replaced.until > this.#runtime.clock.wall() ? this.#replaced.key : null;
     const known = [this.#current, before, this.#previousOnDisk].filter((key) => key !== null);
-    return [...new Set(known.map(({ hex }) => hex))].map((hex) => Buffer.from(hex, 'hex'));
+    return known.filter((key) => known.find(({ id }) => id === key.id) === key).map(({ bytes }) => bytes);
   }
 
   /** Fingerprint of the key in the file, or null if the file has no usable key. */
@@ -72,7 +72,7 @@ function readKey({ fs }: Runtime, path: string): [Key, null] | [null, string] {
     const key = parseKeyFile(fs.readFileSync(path, 'utf8'), sha256);
     return key === undefined
       ? [null, `the key file ${path} is corrupt; delete it and run \`lvsctl apply\``]
-      : [key, null];
+      : [{ id: key.id, bytes: Buffer.from(key.hex, 'hex') }, null];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return [null, code === 'ENOENT' ? `the key file ${path} is missing; run \`lvsctl apply\` to create it` : message];
