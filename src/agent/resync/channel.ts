@@ -1,13 +1,16 @@
 /** Carries the requests and replies of a resync. Each side has at most one unread message. */
 
 import type { Duplex } from 'node:stream';
-import type * as z from 'zod/mini';
+import * as z from 'zod/mini';
+import { toSingleLine } from '../../model/single-line-text.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { findProblem } from '../runtime/json-validator.ts';
 import { createLineReader } from '../runtime/line-reader.ts';
+import { failureSchema } from './messages.ts';
 
 /** Longer than the time for which a large configuration keeps an agent busy. */
 export const REPLY_TIMEOUT_MS = 15_000;
+const MAX_CAUSE_LENGTH = 300;
 
 export class Channel {
   readonly #clock: Clock;
@@ -30,6 +33,10 @@ export class Channel {
     socket.on('close', () => this.close('it closed the connection'));
   }
 
+  get isClosed(): boolean {
+    return this.#error !== undefined;
+  }
+
   send(message: object): void {
     if (this.#error === undefined) this.#socket.write(`${JSON.stringify(message)}\n`);
   }
@@ -46,6 +53,8 @@ export class Channel {
     if (this.#error !== undefined) throw this.#error;
     const message = parseJson(this.#line ?? '');
     this.#line = undefined;
+    if (z.validate(failureSchema, message))
+      throw new Error(`it cannot list the table: ${toSingleLine(message.cause.slice(0, MAX_CAUSE_LENGTH))}`);
     if (findProblem(schema, message, 'message') !== undefined) throw new Error('it sent an invalid message');
     return message as Message;
   }

@@ -6,6 +6,8 @@
  *   receiver   open ──▶          next ──▶          next ──▶                next ──▶
  *   peer          ◀── offer         ◀── batch  …      ◀── batch with end      ◀── batch of the next pass
  * ```
+ *
+ * A peer that cannot list its table sends `failure` in place of its reply. Releases before 0.19.0 call that invalid.
  */
 import * as z from 'zod/mini';
 import { type Infer, integer } from '../../model/config/field-schemas.ts';
@@ -31,6 +33,8 @@ export const offerSchema = z.object({
   timeouts: z.object({ tcpMs: count, udpMs: count }),
 });
 export type Offer = Infer<typeof offerSchema>;
+
+export const failureSchema = z.object({ type: z.literal('failure'), cause: z.string() });
 
 export const nextSchema = z.object({ type: z.literal('next') });
 

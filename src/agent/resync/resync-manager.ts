@@ -19,6 +19,7 @@ import type { Journal } from '../runtime/journal.ts';
 import type { IpvsTimeouts } from '../wire/ipvs.ts';
 import { Channel } from './channel.ts';
 import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
+import { nextSchema } from './messages.ts';
 import { selectEntries } from './offered-entries.ts';
 import { type Attempt, formatFailure, PeerResync } from './peer-resync.ts';
 import { countEntries, serveTable } from './serve-table.ts';
@@ -53,6 +54,7 @@ export class ResyncManager {
   #resyncs = new Map<string, PeerResync>();
   /** null if this director has no connection sync. */
   #setup: Setup | null = null;
+  #lastFailure = '';
 
   constructor(options: ResyncManagerOptions) {
     this.#options = options;
@@ -203,13 +205,22 @@ export class ResyncManager {
     });
     if (config !== undefined) {
       const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
-      // The receiver reports a failure, and tries again.
       await serveTable(channel, { ...connectionTable, table, readTimeouts, select, now: () => clock.now() }).catch(
-        () => {},
+        ({ message }: Error) => this.#reportFailure(channel, message),
       );
     }
     channel.close();
     if (this.#served.get(source) === channel) this.#served.delete(source);
+  }
+
+  /** The receiver raises the alarm and tries again. It closes the channel when it has read the cause. */
+  async #reportFailure(channel: Channel, cause: string): Promise<void> {
+    if (channel.isClosed) return;
+    const message = `cannot send the connection table to another director: ${cause}`;
+    if (cause !== this.#lastFailure) this.#options.journal.log('warning', 'ipvs.resync_failed', message);
+    this.#lastFailure = cause;
+    channel.send({ type: 'failure', cause });
+    await channel.receive(nextSchema).catch(() => {});
   }
 }
 

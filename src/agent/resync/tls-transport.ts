@@ -39,13 +39,27 @@ async function connectStream(from: Address, to: Address, keys: readonly Uint8Arr
     try {
       await once(secure, 'secureConnect', { signal: AbortSignal.timeout(REPLY_TIMEOUT_MS) });
       return secure.setNoDelay(true);
-    } catch {
+    } catch (error) {
       secure.on('error', () => {}).destroy();
+      const problem = findHandshakeProblem(error as NodeJS.ErrnoException);
+      if (problem !== undefined)
+        throw new Error(`the TLS handshake with TCP port ${PEER_SYNC_PORT} of ${to} ${problem}`);
     }
   }
   throw new Error(
     `${to} does not accept this director's key on TCP port ${PEER_SYNC_PORT}; run \`lvsctl apply\` to install the same key and topology on all directors`,
   );
+}
+
+/** Returns undefined if the peer has rejected the key, which it does with a TLS alert. */
+function findHandshakeProblem({ name, code = '', message }: NodeJS.ErrnoException): string | undefined {
+  if (name === 'AbortError')
+    return `got no answer for ${REPLY_TIMEOUT_MS / 1000} s; check the load of that director, and the MTU of the network`;
+  if (code === 'ECONNRESET' || code === 'EPIPE')
+    return 'was cut off; run `lvsctl apply` if that director does not have this one in its topology';
+  return code.includes('_ALERT_')
+    ? undefined
+    : `failed (${code || message}); check that no other program uses that port`;
 }
 
 async function connectSocket(from: Address, to: Address): Promise<Socket> {

@@ -85,7 +85,7 @@ export const EVENT_CODES = {
   'ipvs.relay_marks_failed':
     'The agent could not install the firewall rules that it needs to relay connections to the previous MASTER during a hand-over.',
   'ipvs.resync_completed': 'The agent has copied the connection table of another director.',
-  'ipvs.resync_failed': 'The agent could not copy the whole connection table of another director.',
+  'ipvs.resync_failed': 'The agent could not copy the connection table of another director, or send its own.',
   'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',
   'ipvs.sync_filter_failed':
     "The firewall rule that drops this director's own connection sync messages could not be installed.",

@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { Channel } from '../../../src/agent/resync/channel.ts';
 import { nextSchema, offerSchema, openSchema } from '../../../src/agent/resync/messages.ts';
@@ -287,6 +287,35 @@ describe('the channel', () => {
     start(lb2);
     expect((await waitFor('failed')).problem).toMatch(problem);
     expect(lb2.table.loaded).toEqual([]);
+  });
+
+  it('gives both directors the cause if the peer cannot list its table', async () => {
+    const { lb1, lb2, start, waitFor } = createCluster();
+    lb1.table.lines = idleLines(1);
+    lb1.table.afterPage = () => Promise.reject(new Error('cannot read /proc/net/ip_vs_conn:\nENOMEM'));
+    start(lb1, lb2);
+    expect((await waitFor('failed')).problem).toMatch(/^it cannot list the table: cannot read .*ENOMEM$/);
+    expect(lb1.events).toEqual(['ipvs.resync_failed']);
+  });
+
+  it.each([
+    [/got no answer for 15 s/, () => {}],
+    [/was cut off/, (socket) => socket.destroy()],
+    [
+      /failed \(ERR_SSL_\w+\); check that no other program/,
+      (socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'),
+    ],
+  ])('does not blame the key if the handshake %s', async (problem, answer) => {
+    const { lb1, lb2 } = createCluster();
+    const expiry = new AbortController();
+    const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(expiry.signal);
+    const server = createServer((socket) => {
+      socket.on('error', () => {}).once('data', () => answer(socket) ?? expiry.abort());
+      onTestFinished(() => socket.destroy());
+    });
+    onTestFinished(() => [timeout.mockRestore(), server.close()]);
+    await once(server.listen(8112, lb1.address), 'listening');
+    await expect(tlsTransport.connect(lb2.address, lb1.address, [KEY])).rejects.toThrow(problem);
   });
 
   it('gives an alarm while another program has the port', async () => {
