@@ -215,7 +215,7 @@ function listLoaded(entries: readonly string[]): string[] {
   return [...reached];
 }
 
-const RULES = ['holds', 'restraints', 'automatic-step-down', 'refusal-guard', 'reclaims', 'announcement'].map(
+const RULES = ['holds', 'restraints', 'automatic-step-down', 'refusal-guard', 'reclaims', 'rivals', 'announcement'].map(
   (name) => `src/${DECISIONS}/${name}.ts`,
 );
 const HOST_ACCESS =

@@ -14,7 +14,7 @@ const isSoak = process.argv.includes('--soak');
 const selection = process.argv.slice(2).filter((word) => word !== '--soak');
 const selectedFiles = selection.filter((word) => /\.test\.tsx?$/.test(word)).map((file) => relative('.', file));
 const seed = process.env['LVSCTL_TEST_SEED'] ?? String(Math.floor(Math.random() * 2 ** 31));
-const env = { LVSCTL_TEST_SEED: seed, LVSCTL_TEST_SOAK: isSoak ? '1' : '0', CI: undefined };
+const env = { LVSCTL_TEST_DRAWN_SEED: seed, LVSCTL_TEST_SOAK: isSoak ? '1' : '0', CI: undefined };
 
 /** A busy lab needs 1.5 GiB, and two processors to keep its timers. */
 const labCount = Number(process.env['LVSCTL_TEST_LABS']) || Math.min(Math.ceil(availableParallelism() / 2), 4);

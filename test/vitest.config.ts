@@ -60,8 +60,10 @@ const projects = {
   },
 };
 
+const chosenSeed = process.env['LVSCTL_TEST_SEED'];
 const provide = {
-  seed: Number(process.env['LVSCTL_TEST_SEED'] ?? Math.floor(Math.random() * 2 ** 31)),
+  seed: Number(chosenSeed ?? process.env['LVSCTL_TEST_DRAWN_SEED'] ?? Math.floor(Math.random() * 2 ** 31)),
+  simulationSeed: Number(chosenSeed ?? 1),
   soak: isSoak,
 };
 

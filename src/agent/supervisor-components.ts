@@ -189,6 +189,7 @@ export class Components {
       readStatus: () => ({
         masters: listMasterVips(this.vrrpClient),
         degradedVips: [...this.roles.degradedVips, ...this.announcer.degradedVips],
+        standings: [...this.roles.standings, ...this.announcer.standings],
         relayedVips: this.handOvers.relayedVips,
         ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
         ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
@@ -231,9 +232,9 @@ function createView(components: Components, clock: Clock): AgentView {
       return { isPending: components.blocks.isPending };
     },
     get vrrp() {
-      const { isConnected, isAlive, report, instances } = components.vrrpClient;
-      const { unproven } = components.isolation;
-      return { isConnected, isAlive, hasReported: report !== undefined, instances, unproven };
+      const { isConnected, isAlive, reported, instances } = components.vrrpClient;
+      const { unproven, doubts } = components.isolation;
+      return { isConnected, isAlive, reported, instances, unproven, doubts };
     },
     get peers() {
       return components.peerSync.view;

@@ -211,6 +211,7 @@ export class Supervisor {
       onAlive: (alive) => {
         if (alive) journal.log('info', 'vrrp.process_up', 'the VRRP process is responding');
         else journal.log('error', 'vrrp.process_down', 'the VRRP process is not responding');
+        this.components.peerSync.broadcast();
       },
     };
   }
@@ -231,7 +232,10 @@ export class Supervisor {
     localDelivery.updateRoles(instances);
     handOvers.onReport(instances);
     notifications.onReport(instances);
-    if (transitions.length === 0) return;
+    if (transitions.length === 0) {
+      roles.updateHolds();
+      return;
+    }
     peerSync.broadcast();
     roles.updateGuard();
     resync.onTransitions(transitions);

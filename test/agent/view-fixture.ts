@@ -1,15 +1,19 @@
+export const WELL = { quorum: 'confirmed', isWell: true, isFailOpen: false, isEmpty: false, windowMs: 11_000 };
+export const POOR = { ...WELL, isWell: false };
+export const NO_QUORUM = { ...POOR, quorum: 'lost', isEmpty: true };
+
 /** Builds the view of a director that can serve. Each part of `changes` is merged into that part of the view. */
 export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = null, ...changes } = {}) {
+  const wallMs = nowMs + 1_700_000_000_000;
   return {
     nowMs,
-    wallMs: nowMs + 1_700_000_000_000,
+    wallMs,
     stored,
     checks: {
       awaitsFirstResults: false,
       failsAll: false,
       overdueMs: 0,
-      getReachability: () => 'well',
-      hasLostQuorum: () => false,
+      getRating: () => WELL,
       ...checks,
     },
     table: {
@@ -22,7 +26,15 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
       ...table,
     },
     blocks: { isPending: false },
-    vrrp: { isConnected: true, isAlive: true, hasReported: true, instances: [], unproven: new Set(), ...vrrp },
+    vrrp: {
+      isConnected: true,
+      isAlive: true,
+      reported: { atMs: nowMs, wallMs },
+      instances: [],
+      unproven: new Set(),
+      doubts: new Map(),
+      ...vrrp,
+    },
     peers: { confirmed: stored, all: [], withOtherLists: [], startedMs: null, outdated: null, ...peers },
     resync: { isUnderWay: undefined },
     ...changes,

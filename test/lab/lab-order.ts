@@ -14,6 +14,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['many-connections'],
   ['resync'],
   ['resync-layouts'],
+  ['overlaps'],
   ['scale-out'],
   ['scale-out-hosts'],
   ['scale-out-maintenance'],

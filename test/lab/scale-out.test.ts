@@ -180,7 +180,12 @@ it('withdraws a director whose checks fail while those of its peers pass, but no
     expect.stringMatching(/^lb1 has withdrawn public: the checks of service http fail here/),
   );
   await runOnAll(lab(), ['lb2', 'lb3'], blind('-I'));
-  await waitForNextHops(lab(), DIRECTORS);
+  await eventually(
+    readStatus,
+    ({ alarms }) => alarms.includes('lb1 has withdrawn public: service http has too few healthy realservers'),
+    90_000,
+  );
+  expect(await readNextHops(lab())).toEqual(['lb2', 'lb3']);
   await runOnAll(lab(), DIRECTORS, blind('-D'));
   await eventually(readStatus, ({ alarms }) => alarms.length === 0, 90_000);
 }, 400_000);

@@ -94,9 +94,6 @@ export class StateCollector {
       ...this.#components.resync.alarms,
       ...roles.alarms,
       ...keyRotation.alarms(),
-      ...roles.deferrals.map(
-        ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,
-      ),
     ];
   }
 

@@ -17,10 +17,12 @@ import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { type AgentView, takeSnapshot } from '../decisions/agent-view.ts';
 import { type AnnouncementDecision, decideAnnouncement, listAnnouncingPeers } from '../decisions/announcement.ts';
+import { hasAny } from '../decisions/standing.ts';
 import { TrackedFiles } from '../failover/tracked-files.ts';
 import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { formatStandings, GOOD_STANDING, type Standing } from '../wire/standings.ts';
 import { LeaseTable } from './lease-table.ts';
 import { RouterLinks } from './router-links.ts';
 import { type Bird, SessionMonitor } from './session-monitor.ts';
@@ -49,7 +51,8 @@ interface Announcement {
   readonly config: AnnouncementConfig;
   readonly services: readonly string[];
   status: Outcome & { readonly since: number };
-  isDegraded: boolean;
+  /** undefined until the first decision with this configuration. */
+  decision?: AnnouncementDecision;
 }
 
 interface Outcome {
@@ -94,7 +97,6 @@ export class Announcer {
       config,
       services: [...(services.get(config.name) ?? [])],
       status: before.get(config.name) ?? starting,
-      isDegraded: true,
     }));
     this.#files.configure(this.#announcements.flatMap(({ config }) => config.track.files));
     this.#monitor.configure(stored === null ? [] : listBgpSessions(stored.config, stored.self).map(({ peer }) => peer));
@@ -147,7 +149,10 @@ export class Announcer {
     const view = takeSnapshot(this.#options.view);
     return this.#announcements.flatMap(({ config, status }) => {
       const needed = { announced: config.minDirectors, withdrawn: 0, waiting: 1, failed: 1 }[status.state];
-      const count = listAnnouncingPeers(view, stored, config).filter(({ isHealthy }) => isHealthy).length;
+      const { length: count } = listAnnouncingPeers(view, config).filter(
+        ({ lastMessage: last }) =>
+          last?.hash === stored.hash && last.degradedVips && !hasAny(last.degradedVips, config.vips),
+      );
       return count < needed ? [formatTooFewDirectors(config.name, count, needed)] : [];
     });
   }
@@ -158,7 +163,13 @@ export class Announcer {
 
   /** The first VIP of each announcement for which no peer should rely on this director. */
   get degradedVips(): string[] {
-    return this.#listFirstVips(({ isDegraded }) => isDegraded);
+    return this.#listFirstVips(({ decision }) => decision?.isDegraded ?? true);
+  }
+
+  get standings(): Standing[] {
+    return this.#announcements.map(
+      ({ config, decision }) => decision?.standing ?? { ...GOOD_STANDING, vip: config.vips[0] ?? '', isUnready: true },
+    );
   }
 
   get state(): BgpState | undefined {
@@ -190,7 +201,8 @@ export class Announcer {
   #update(): void {
     const stored = this.#stored;
     if (stored === null) return;
-    const before = [this.announcedVips, this.degradedVips].join(' ');
+    const describe = (): string => [this.announcedVips, this.degradedVips, formatStandings(this.standings)].join(' ');
+    const before = describe();
     let outcomes: readonly Outcome[];
     try {
       outcomes = this.#converge(stored);
@@ -198,7 +210,7 @@ export class Announcer {
       outcomes = this.#announcements.map(() => ({ state: 'failed', reason: (error as Error).message }));
     }
     for (const [index, own] of this.#announcements.entries()) this.#record(own, outcomes[index] ?? own.status);
-    if (before === [this.announcedVips, this.degradedVips].join(' ')) return;
+    if (before === describe()) return;
     const { clock, onChange } = this.#options;
     clock.setTimer(clock.now() + EXPORT_DELAY_MS, () => void this.#monitor.poll());
     onChange();
@@ -216,7 +228,7 @@ export class Announcer {
       const facts = { ...shared, config, services, hasLease, linkUpMs };
       const decision = decideAnnouncement(view, facts, this.#decisions.get(config.name));
       this.#decisions.set(config.name, decision);
-      own.isDegraded = decision.isDegraded;
+      own.decision = decision;
       for (const vip of config.vips) {
         if (decision.state === 'announced') leases.set(vip, config.leaseMs / 1000);
         const isKept = decision.state === 'waiting' && kernel.lastResorts.has(vip);

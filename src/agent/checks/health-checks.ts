@@ -61,14 +61,7 @@ export class HealthChecks {
 
   get view(): AgentView['checks'] {
     const { awaitsFirstResults, failsAll, overdueMs } = this.prober;
-    const nowMs = this.#options.clock.now();
-    return {
-      awaitsFirstResults,
-      failsAll,
-      overdueMs,
-      getReachability: (service) => this.policies.getReachability(service, nowMs),
-      hasLostQuorum: (service) => this.policies.hasLostQuorum(service),
-    };
+    return { awaitsFirstResults, failsAll, overdueMs, getRating: (service) => this.policies.getRating(service) };
   }
 
   configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {

@@ -23,8 +23,6 @@ export interface RealserverStateCacheOptions {
 /** The states of one service's realservers at one moment. The same object is reused until one of the states changes. */
 export interface MemberSnapshot {
   readonly members: readonly ServiceMember[];
-  /** Number of realservers with a weight above 0. */
-  readonly enabledCount: number;
   /** Health status of the sorry server. */
   readonly sorry: HealthStatus;
 }
@@ -100,11 +98,7 @@ export class RealserverStateCache {
     if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key))))
       return cached.snapshot;
     const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
-    const snapshot = {
-      members,
-      enabledCount: members.filter(({ weight }) => weight > 0).length,
-      sorry: this.getSorryHealth(service),
-    };
+    const snapshot = { members, sorry: this.getSorryHealth(service) };
     const names = [...members.map(({ name }) => name), SORRY_SERVER_NAME];
     const keys = [...new Set(names.flatMap((name) => this.getProbeKeys(service.name, name)))];
     this.#cache.set(service, { snapshot, keys, summaries: keys.map((key) => prober.getState(key)) });

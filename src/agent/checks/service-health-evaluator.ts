@@ -12,7 +12,6 @@ import type { ServicePolicy } from '../ipvs/table/desired-table.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
-import { evaluateReachability, type Reachability } from './health/realserver-reachability.ts';
 import { renameRealservers } from './health/renamed-health.ts';
 import { listServiceChanges, type ServiceChange, summarizeServiceChanges } from './health/service-events.ts';
 import {
@@ -23,6 +22,7 @@ import {
   type ServiceRules,
   updateServiceHealth,
 } from './health/service-health.ts';
+import { INACTIVE_RATING, rateService, type ServiceRating } from './health/service-rating.ts';
 import {
   findCheckControlledWeights,
   indexKernelWeights,
@@ -49,6 +49,7 @@ interface ServiceRecord {
   readonly service: ServiceConfig;
   readonly rules: ServiceRules;
   health: ServiceHealth;
+  rating?: ServiceRating;
   /**
    * The realserver weights found in the kernel at agent start-up. They are used to resume slow starts that the restart
    * interrupted. After `untilMs` they are ignored, because any such slow start has ended by then.
@@ -123,6 +124,7 @@ export class ServicePolicies {
           ? resumeSlowStarts(record.health, service, adopted.weights, snapshot.members, nowMs)
           : record.health;
       record.health = updateServiceHealth(before, rules, snapshot.members, snapshot.sorry, nowMs);
+      record.rating = rateService(record.health, rules, snapshot.members);
       for (const event of listServiceChanges(service, rules, before, record.health)) {
         changes.push(event);
         onEvent(event);
@@ -181,11 +183,8 @@ export class ServicePolicies {
     return this.#members.getProbeKeys(service, realserver);
   }
 
-  /** A service that is inactive, or has not been evaluated yet, counts as `poor`. */
-  getReachability(service: string, nowMs: number): Reachability {
-    const record = this.#services.get(service);
-    if (record?.snapshot == null) return 'poor';
-    return evaluateReachability(record.health, record.rules, record.snapshot.enabledCount, nowMs);
+  getRating(service: string): ServiceRating {
+    return this.#services.get(service)?.rating ?? INACTIVE_RATING;
   }
 
   /**

@@ -2,7 +2,7 @@
  * What the supervisor knows about this director. Reading it changes nothing, and takes the same time for any number of
  * services. Times are monotonic, except `wallMs` and `since`.
  */
-import type { Reachability } from '../checks/health/realserver-reachability.ts';
+import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
 import type { Peer } from '../peer-sync/peer-state.ts';
@@ -20,8 +20,7 @@ export interface AgentView {
     readonly failsAll: boolean;
     /** How long the next start or deadline of a probe is past. */
     readonly overdueMs: number;
-    readonly getReachability: (service: string) => Reachability;
-    readonly hasLostQuorum: (service: string) => boolean;
+    readonly getRating: (service: string) => ServiceRating;
   };
   readonly table: {
     /** The kernel's table at the last reconciliation. */
@@ -39,11 +38,14 @@ export interface AgentView {
   readonly vrrp: {
     readonly isConnected: boolean;
     readonly isAlive: boolean;
-    readonly hasReported: boolean;
+    /** When the last report arrived, or null if there has been none. */
+    readonly reported: { readonly atMs: number; readonly wallMs: number } | null;
     /** The last report, which is kept after the VRRP process dies. */
     readonly instances: readonly InstanceReport[];
     /** The instances that may be cut off from the network (failover/isolation-tracker.ts). */
     readonly unproven: ReadonlySet<string>;
+    /** The MASTERs that may have a rival, because a peer is silent or is MASTER too. */
+    readonly doubts: ReadonlyMap<string, Doubt>;
   };
   readonly peers: {
     /** The configuration that the peers are told about: the last one that was activated without errors. */
@@ -62,7 +64,15 @@ export interface AgentView {
   readonly resync: { readonly isUnderWay: boolean | undefined };
 }
 
+export interface Doubt {
+  /** Whether it has just had no clients, although a peer could be serving them. */
+  readonly isQuiet: boolean;
+  /** Whether it has had none since the doubt began. */
+  readonly hasLostClients: boolean;
+}
+
 /** Returns a view that stays at this moment, for one decision. The supervisor's own view reads each part afresh. */
 export function takeSnapshot(view: AgentView): AgentView {
-  return { ...view };
+  const { nowMs, wallMs, stored, checks, table, blocks, vrrp, peers, resync } = view;
+  return { nowMs, wallMs, stored, checks, table, blocks, vrrp, peers, resync };
 }

@@ -1,15 +1,16 @@
 /** Decides whether this director announces the VIPs of one announcement by BGP. */
 
 import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
-import { memoize } from '../../model/memoize.ts';
 import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { CONTACT_TIMEOUT_MS, isInContact } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, isInContact, isSilent, type Peer } from '../peer-sync/peer-state.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
+import { ALL_FAILING, type Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
-import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
+import { findObstacle, listObstacles, listSubjects, type Obstacle } from './obstacles.ts';
+import { findShortfall, hasAny, isBetter, isWorse, rateObstacles, readStanding, type Shortfall } from './standing.ts';
 
 /** The longest wait for the sync daemon and for equal drains. Both have their own alarms. */
 const CATCH_UP_MS = 30_000;
@@ -35,26 +36,21 @@ export interface AnnouncementDecision {
   readonly reason: string | null;
   /** Whether no peer should rely on this director. */
   readonly isDegraded: boolean;
+  readonly standing: Standing;
+  readonly shortfall: Shortfall | undefined;
   /** When the agent got the announcement, or the director was last cut off. */
   readonly presentSinceMs: number;
 }
 
 interface Situation extends RoutingFacts {
   readonly obstacles: readonly Obstacle[];
-  readonly peers: readonly AnnouncingPeer[];
+  readonly view: AgentView;
+  readonly own: Standing;
+  readonly shortfall: Shortfall | undefined;
   readonly hasUnheardPeer: boolean;
   /** Whether neither a router nor a peer can be reached, so that this director misses new connections and drains. */
   readonly isCutOff: boolean;
   readonly presentMs: number;
-}
-
-/** A peer that is in contact and announces the same VIPs. */
-interface AnnouncingPeer {
-  readonly director: string;
-  /** Whether it has the same configuration as this director, and no degraded service on these VIPs. */
-  readonly isHealthy: boolean;
-  readonly hasNewerConfig: boolean;
-  readonly hasOtherDrains: boolean;
 }
 
 export function decideAnnouncement(
@@ -63,37 +59,59 @@ export function decideAnnouncement(
   before?: AnnouncementDecision,
 ): AnnouncementDecision {
   const { nowMs, peers } = view;
-  const inContact = peers.all.filter((peer) => isInContact(peer, nowMs)).length;
+  const inContact = peers.all.filter((peer) => isInContact(peer, nowMs));
   const reachesRouter = facts.linkUpMs !== null && (facts.sessions?.some((one) => one.isEstablished) ?? true);
-  const isCutOff = peers.all.length > 0 && inContact === 0 && !reachesRouter;
+  const isCutOff = peers.all.length > 0 && inContact.length === 0 && !reachesRouter;
   const presentSinceMs = isCutOff ? nowMs : (before?.presentSinceMs ?? nowMs);
+  const [obstacles, { vips, directors }] = [listObstacles(view, facts), facts.config];
+  const partners = inContact.filter(({ director }) => directors.includes(director));
+  const shortfall = findShortfall(view, vips, obstacles, partners, before?.shortfall);
   const situation = {
     ...facts,
-    obstacles: listObstacles(view, facts),
-    peers: listAnnouncingPeers(view, facts.stored, facts.config),
-    hasUnheardPeer: inContact < peers.all.length,
+    view,
+    obstacles,
+    own: rateObstacles(vips[0] ?? '', obstacles),
+    shortfall,
+    hasUnheardPeer: inContact.length < peers.all.length,
     isCutOff,
     presentMs: nowMs - presentSinceMs,
   };
   const [objection, wait] = [findWithdrawalReason(situation), findWaitReason(situation)];
   const state = objection ? 'withdrawn' : wait ? 'waiting' : 'announced';
-  return { state, reason: objection ?? wait ?? null, isDegraded: isDegraded(situation), presentSinceMs };
+  return { state, reason: objection ?? wait ?? null, ...rateForPeers(situation), shortfall, presentSinceMs };
 }
 
-/** A fault counts only while a peer is healthy, so that a fault of all directors never withdraws the whole site. */
-function findWithdrawalReason({ config, withdrawal, files, obstacles, peers }: Situation): string | undefined {
+function findWithdrawalReason(situation: Situation): string | undefined {
+  const { config, withdrawal, files, obstacles } = situation;
   if (withdrawal !== undefined) return withdrawal;
   const removed = findObstacle(obstacles, 'removed');
   if (removed) return `the configuration of ${removed.subject} no longer has this director`;
   const existingFile = config.track.files.find((path) => files[path] === 'down');
   if (existingFile !== undefined) return `the tracked file ${existingFile} exists`;
-  const healthy = peers.find(({ isHealthy }) => isHealthy)?.director;
-  if (healthy && findObstacle(obstacles, 'table-failed'))
-    return `the IPVS table has errors here, but not on ${healthy}`;
+  const peer = findSuccessor(situation);
+  if (peer && findObstacle(obstacles, 'table-failed'))
+    return `the IPVS table has errors here, but not on ${peer.director}`;
   const service = findObstacle(obstacles, 'no-quorum', 'fail-open')?.subject;
   if (service === undefined) return undefined;
-  if (healthy) return `the checks of service ${service} fail here, but pass on ${healthy}`;
-  return config.onQuorumLoss === 'withdraw' ? `service ${service} has too few healthy realservers` : undefined;
+  if (peer && readStanding(peer, config.vips).failing === 0)
+    return `the checks of service ${service} fail here, but pass on ${peer.director}`;
+  return peer || config.onQuorumLoss === 'withdraw' ? `service ${service} has too few healthy realservers` : undefined;
+}
+
+/**
+ * Returns a peer to which this director leaves the VIPs because of its own fault. It must announce them, so that a
+ * fault of all directors never withdraws the whole site. A director that has no route yet need not be certain.
+ */
+function findSuccessor({ view, config, services, obstacles, own, shortfall, hasLease }: Situation): Peer | undefined {
+  const isBetterPeer = (peer: Peer) => isBetter(view, config.vips, obstacles, peer);
+  if (hasLease) return shortfall?.isCertain ? listAnnouncingPeers(view, config).find(isBetterPeer) : undefined;
+  const servesNothing = services.length > 0 && own.failing >= services.length;
+  // The lease of a peer outlasts a restart of its agent.
+  return view.peers.all.find((peer) => {
+    if (isSilent(peer, 0, view.nowMs) || !hasAny(peer.lastMessage?.announcedVips, config.vips)) return false;
+    const other = readStanding(peer, config.vips);
+    return isBetterPeer(peer) || isWorse(own, other) || (servesNothing && other.failing < ALL_FAILING);
+  });
 }
 
 function findWaitReason(situation: Situation): string | undefined {
@@ -102,51 +120,62 @@ function findWaitReason(situation: Situation): string | undefined {
   return situation.hasLease ? undefined : (findOwnWaitReason(situation) ?? findPeerWaitReason(situation));
 }
 
-function findOwnWaitReason({ config, obstacles, linkUpMs, files, presentMs }: Situation): string | undefined {
+function findOwnWaitReason({ view, config, obstacles, linkUpMs, files, presentMs }: Situation): string | undefined {
   if (findObstacle(obstacles, 'table-incomplete', 'table-errors', 'blocks-pending'))
     return 'the IPVS table or the rules for blocked clients are not complete';
   if (linkUpMs === null) return 'the link to the router is down';
   if (linkUpMs < config.startAfter.linkUpMs) return 'the link to the router has just come up';
   if (config.track.files.some((path) => files[path] === 'unknown')) return 'a tracked file has not been checked';
-  const needsResults = config.startAfter.verdicts && presentMs < FIRST_RESULTS_TIMEOUT_MS;
-  return needsResults && findObstacle(obstacles, 'no-results') ? 'a health check has no result yet' : undefined;
+  if (!config.startAfter.verdicts) return undefined;
+  // After a restart, fail-open makes dead realservers look up until their probes have failed again.
+  const windows = listSubjects(obstacles, 'unconfirmed').map((service) => view.checks.getRating(service).windowMs);
+  const isNew = findObstacle(obstacles, 'no-results') !== undefined;
+  const limitMs = FIRST_RESULTS_TIMEOUT_MS + (isNew ? 0 : 2 * Math.max(0, ...windows));
+  return (isNew || windows.length > 0) && presentMs < limitMs ? 'a health check has no result yet' : undefined;
 }
 
-/** A new route moves flows to this director, so it must first know what the announcing peers know. */
-function findPeerWaitReason({ obstacles, peers, presentMs, hasUnheardPeer }: Situation): string | undefined {
+/**
+ * A new route moves flows to this director, so it must first know what the announcing peers know. Their connections are
+ * not worth waiting for if they cannot serve them.
+ */
+function findPeerWaitReason({
+  view,
+  stored,
+  config,
+  obstacles,
+  own,
+  presentMs,
+  hasUnheardPeer,
+}: Situation): string | undefined {
   if (hasUnheardPeer && presentMs < CONTACT_TIMEOUT_MS) return 'another director has not been heard yet';
-  if (peers.length === 0) return undefined;
-  const newer = peers.find(({ hasNewerConfig }) => hasNewerConfig);
+  const peers = listAnnouncingPeers(view, config);
+  const different = peers.find((peer) => view.peers.withOtherLists.includes(peer));
+  const isBroken = (peer: Peer) =>
+    peer.lastMessage?.degradedVips != null && readStanding(peer, config.vips).failing > own.failing;
+  const serving = peers.filter((peer) => !isBroken(peer));
+  const newer = serving.find(
+    ({ lastMessage: last }) => last && last.generation > stored.generation && last.hash !== stored.hash,
+  );
   if (newer !== undefined) return `${newer.director} has a newer configuration; run lvsctl apply`;
-  const different = peers.find(({ hasOtherDrains }) => hasOtherDrains);
   if (presentMs < CATCH_UP_MS && different !== undefined)
     return `the drains differ from those of ${different.director}`;
+  if (serving.length === 0) return undefined;
   if (presentMs < CATCH_UP_MS && findObstacle(obstacles, 'no-sync-daemon')) return 'connection sync has not started';
   return findObstacle(obstacles, 'resyncing') ? 'the resync is still copying connections' : undefined;
 }
 
-const toSet = memoize((vips: readonly string[]) => new Set(vips));
-
 /** A director whose routes reach no router cannot take the traffic of a peer either. */
-function isDegraded({ config, sessions, problem, obstacles }: Situation): boolean {
+function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegraded' | 'standing'> {
+  const { config, sessions, problem, obstacles, own, hasLease } = situation;
   const isExported = sessions === null || config.vips.every((vip) => listExportedVips(sessions).has(vip));
-  return problem !== null || !isExported || findObstacle(obstacles, 'table-errors', 'degraded') !== undefined;
+  const isDegraded =
+    problem !== null || !isExported || findObstacle(obstacles, 'table-errors', 'degraded') !== undefined;
+  const hasNoSession = sessions?.every(({ isEstablished }) => !isEstablished) ?? false;
+  const isUnready = own.isUnready || problem !== null || (hasLease && !isExported);
+  return { isDegraded, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };
 }
 
-export function listAnnouncingPeers(
-  { nowMs, peers }: AgentView,
-  { generation, hash }: StoredConfig,
-  { vips }: AnnouncementConfig,
-): AnnouncingPeer[] {
-  const isListed = (list: readonly string[]): boolean => vips.some((vip) => toSet(list).has(vip));
-  return peers.all.flatMap((peer) => {
-    const { director, lastMessage } = peer;
-    if (!isInContact(peer, nowMs) || !lastMessage?.announcedVips || !isListed(lastMessage.announcedVips)) return [];
-    return {
-      director,
-      isHealthy: lastMessage.hash === hash && lastMessage.degradedVips !== null && !isListed(lastMessage.degradedVips),
-      hasNewerConfig: lastMessage.generation > generation && lastMessage.hash !== hash,
-      hasOtherDrains: peers.withOtherLists.includes(peer),
-    };
-  });
+/** Lists the peers that are in contact and announce the same VIPs. */
+export function listAnnouncingPeers({ nowMs, peers }: AgentView, { vips }: AnnouncementConfig): Peer[] {
+  return peers.all.filter((peer) => isInContact(peer, nowMs) && hasAny(peer.lastMessage?.announcedVips, vips));
 }

@@ -1,14 +1,14 @@
 /** Decides what keeps the VRRP instances of this director from becoming MASTER (vrrp/protocol/takeover-hold.ts). */
 
 import { WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync-settings.ts';
-import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { HoldRecord } from '../failover/takeover-hold-schema.ts';
-import { findMasterPeer } from '../peer-sync/peer-state.ts';
+import { findMasterPeer, isInContact } from '../peer-sync/peer-state.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { AgentView } from './agent-view.ts';
-import { listLocalInstances } from './local-instances.ts';
+import { listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
+import { readStanding } from './standing.ts';
 
 /** How long a peer's report that it is MASTER holds this director. The limit ends the hold if the supervisor dies. */
 export const PEER_MASTER_HOLD_MS = 15_000;
@@ -18,14 +18,20 @@ export interface Deferral {
   readonly instance: string;
   /** Completes "waits for …". */
   readonly reason: string;
+  /** Completes "leaving the MASTER role to …". */
+  readonly description: string;
   /** In epoch ms. */
   readonly since: number;
+  /** False while the peer may still report the same failure. Such a deferral is no alarm. */
+  readonly isCertain: boolean;
 }
 
 export interface HoldRequests {
   readonly requested: readonly HoldRecord[];
   readonly joining: readonly Hold[];
   readonly deferrals: readonly Deferral[];
+  /** The holds for the peers that are MASTER without being heard (rivals.ts). */
+  readonly rivals: readonly Hold[];
 }
 
 /** Whether the start-up is complete. Only the wait for check results has a time limit. */
@@ -35,16 +41,24 @@ export function isReady(view: AgentView): boolean {
   return !findObstacle(obstacles, 'no-results') || view.nowMs - programmedSinceMs >= FIRST_RESULTS_TIMEOUT_MS;
 }
 
-export function decideHolds(view: AgentView, { requested, joining, deferrals }: HoldRequests): Hold[] {
+export function decideHolds(view: AgentView, { requested, joining, deferrals, rivals }: HoldRequests): Hold[] {
   const obstacles = listObstacles(view);
   return [
-    ...requested.map((hold) => toVrrpHold(view, hold)),
+    ...requested
+      .filter(({ whileServed = [] }) => !isMasterLeaving(view, whileServed))
+      .map((hold) => toVrrpHold(view, hold)),
     ...joining,
+    ...rivals,
     ...listStartupHolds(view, obstacles),
     ...listOutdatedHolds(view, obstacles),
     // A degraded MASTER is better than none.
     ...deferrals.map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true })),
   ];
+}
+
+/** A hold that only protects a MASTER has no purpose once that MASTER asks to be replaced. */
+function isMasterLeaving({ nowMs, peers }: AgentView, vips: readonly string[]): boolean {
+  return peers.all.some((peer) => isInContact(peer, nowMs) && readStanding(peer, vips).isLeaving);
 }
 
 function toVrrpHold({ nowMs, wallMs, peers }: AgentView, hold: HoldRecord): Hold {
@@ -72,15 +86,22 @@ function listStartupHolds({ nowMs, peers }: AgentView, obstacles: readonly Obsta
  *
  * A director that the newer configuration has removed never replaces a MASTER, and gives up the roles that a peer has.
  */
-function listOutdatedHolds({ nowMs, peers }: AgentView, obstacles: readonly Obstacle[]): Hold[] {
+function listOutdatedHolds(view: AgentView, obstacles: readonly Obstacle[]): Hold[] {
+  const { nowMs, peers } = view;
   const reason = findObstacle(obstacles, 'outdated')?.subject;
   if (reason === undefined) return [];
   const removed = findObstacle(obstacles, 'removed');
   const cause: Pick<Hold, 'reason' | 'isFault'> = removed
     ? { reason: `this director was removed from the configuration that ${removed.subject} runs`, isFault: true }
     : { reason };
-  const served = listLocalInstances(peers.confirmed)
-    .filter((instance) => findMasterPeer(listInstanceIds(instance), peers.all, nowMs))
-    .map(({ name }) => ({ instance: name, ...cause, untilMs: nowMs + PEER_MASTER_HOLD_MS, endsAlone: false }));
-  return [{ instance: null, reason, untilMs: null, endsAlone: !removed }, ...served];
+  const groups = listLocalGroups(peers.confirmed);
+  const held = groups.filter(({ members }) => removed || !members.some(({ ids }) => isMasterLeaving(view, ids)));
+  const instances = held.flatMap(({ members }) => members);
+  const general = held.length === groups.length ? [null] : instances.map(({ name }) => name);
+  return [
+    ...general.map((instance) => ({ instance, reason, untilMs: null, endsAlone: !removed })),
+    ...instances
+      .filter(({ ids }) => findMasterPeer(ids, peers.all, nowMs))
+      .map(({ name }) => ({ instance: name, ...cause, untilMs: nowMs + PEER_MASTER_HOLD_MS, endsAlone: false })),
+  ];
 }

@@ -3,6 +3,7 @@
 import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { memoize } from '../../model/memoize.ts';
+import type { ServiceRating } from '../checks/health/service-rating.ts';
 import { findRemovingPeer } from '../peer-sync/peer-state.ts';
 import type { AgentView } from './agent-view.ts';
 
@@ -28,8 +29,18 @@ const DIRECTOR_TESTS = {
 } satisfies Record<string, (view: AgentView) => boolean | string | undefined>;
 const DIRECTOR_KINDS = Object.keys(DIRECTOR_TESTS) as (keyof typeof DIRECTOR_TESTS)[];
 
+const SERVICE_TESTS = {
+  degraded: ({ isWell }) => !isWell,
+  inactive: ({ quorum }) => quorum === 'inactive',
+  unconfirmed: ({ quorum }) => quorum === 'unconfirmed',
+  'fail-open': ({ isFailOpen }) => isFailOpen,
+  'no-quorum': ({ quorum }) => quorum === 'lost' || quorum === 'returning',
+  'no-realservers': ({ isEmpty }) => isEmpty,
+} satisfies Record<string, (rating: ServiceRating) => boolean>;
+const SERVICE_KINDS = Object.keys(SERVICE_TESTS) as (keyof typeof SERVICE_TESTS)[];
+
 export interface Obstacle {
-  readonly kind: keyof typeof DIRECTOR_TESTS | 'unproven' | 'no-sync-daemon' | 'degraded' | 'fail-open' | 'no-quorum';
+  readonly kind: keyof typeof DIRECTOR_TESTS | keyof typeof SERVICE_TESTS | 'unproven' | 'no-sync-daemon';
   /** The service, peer or configuration that it is about. */
   readonly subject?: string;
 }
@@ -48,34 +59,40 @@ export function listObstacles(view: AgentView, { instance, services }: VipGroup 
     const found = DIRECTOR_TESTS[kind](view);
     if (found) obstacles.push(found === true ? { kind } : { kind, subject: found });
   }
-  if (instance !== undefined && vrrp.unproven.has(instance)) obstacles.push({ kind: 'unproven' });
+  if (instance !== undefined && (vrrp.unproven.has(instance) || vrrp.doubts.get(instance)?.hasLostClients))
+    obstacles.push({ kind: 'unproven' });
   const needsSync = services.length > 0 && stored !== null && isSyncActive(stored.config);
   if (needsSync && !table.hearsSync) obstacles.push({ kind: 'no-sync-daemon' });
   return [...obstacles, ...services.flatMap((service) => listServiceObstacles(checks, service))];
 }
 
 function listServiceObstacles(checks: AgentView['checks'], subject: string): Obstacle[] {
-  const reachability = checks.getReachability(subject);
-  const obstacles: Obstacle[] = reachability === 'well' ? [] : [{ kind: 'degraded', subject }];
-  if (reachability === 'failing') obstacles.push({ kind: 'fail-open', subject });
-  if (checks.hasLostQuorum(subject)) obstacles.push({ kind: 'no-quorum', subject });
-  return obstacles;
+  const rating = checks.getRating(subject);
+  return rating.isWell
+    ? []
+    : SERVICE_KINDS.filter((kind) => SERVICE_TESTS[kind](rating)).map((kind) => ({ kind, subject }));
 }
 
 export function findObstacle(obstacles: readonly Obstacle[], ...kinds: Obstacle['kind'][]): Obstacle | undefined {
   return obstacles.find(({ kind }) => kinds.includes(kind));
 }
 
+export function listSubjects(obstacles: readonly Obstacle[], ...kinds: Obstacle['kind'][]): string[] {
+  return [...new Set(obstacles.flatMap(({ kind, subject }) => (kinds.includes(kind) && subject) || []))];
+}
+
 export function getInstanceGroup({ stored }: AgentView, instance: string): VipGroup {
   return { instance, services: (stored && mapInstanceServices(stored.config).get(instance)) ?? [] };
 }
 
-const mapInstanceServices = memoize(({ instances, services }: Config): ReadonlyMap<string, readonly string[]> => {
-  const instanceByVip = new Map<string, string>(
-    instances.flatMap(({ name, vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => [address, name])),
-  );
-  const instanceServices = new Map<string, Set<string>>(instances.map(({ name }) => [name, new Set()]));
-  for (const { name, listen } of services)
-    for (const { address } of listen) instanceServices.get(instanceByVip.get(address) ?? '')?.add(name);
-  return new Map([...instanceServices].map(([instance, names]) => [instance, [...names]]));
-});
+export const mapInstanceServices = memoize(
+  ({ instances, services }: Config): ReadonlyMap<string, readonly string[]> => {
+    const instanceByVip = new Map<string, string>(
+      instances.flatMap(({ name, vips, extraVips }) => [...vips, ...extraVips].map(({ address }) => [address, name])),
+    );
+    const instanceServices = new Map<string, Set<string>>(instances.map(({ name }) => [name, new Set()]));
+    for (const { name, listen } of services)
+      for (const { address } of listen) instanceServices.get(instanceByVip.get(address) ?? '')?.add(name);
+    return new Map([...instanceServices].map(([instance, names]) => [instance, [...names]]));
+  },
+);

@@ -1,26 +1,57 @@
-/** Decides which VRRP instances must not displace another MASTER (vrrp/protocol/restraints.ts). */
-import type { StoredConfig } from '../config/config-schema.ts';
-import { CONTACT_TIMEOUT_MS, isInContact } from '../peer-sync/peer-state.ts';
+/** Decides how each VRRP instance behaves towards another MASTER (vrrp/protocol/restraints.ts). */
+import { CONTACT_TIMEOUT_MS, isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint, Restraints } from '../vrrp/protocol/instance-state.ts';
+import { GRACE_INTERVALS, QUIET_PRIORITY_DIVISOR } from '../vrrp/protocol/restraints.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
+import type { GroupRating } from './automatic-step-down.ts';
+import { type LocalGroup, listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
+import { hasAny, isWorse, readStanding } from './standing.ts';
 
 export interface RestraintDecision {
   readonly restraints: Restraints;
   /** Since when a BACKUP instance has received advertisements. */
   readonly advertsSinceMs: number | null;
+  /** Since when the MASTER of each group has seemed to be cut off from the clients, by the group's ID. */
+  readonly suspectedMs: ReadonlyMap<string, number>;
 }
 
-export function decideRestraints(view: AgentView, before?: RestraintDecision): RestraintDecision {
+interface Situation {
+  readonly group: LocalGroup;
+  readonly rating: GroupRating | undefined;
+  readonly reports: readonly InstanceReport[];
+  /** The peers that are in contact and report that they are MASTER. */
+  readonly masters: readonly Peer[];
+}
+
+export function decideRestraints(
+  view: AgentView,
+  ratings: ReadonlyMap<string, GroupRating>,
+  before?: RestraintDecision,
+): RestraintDecision {
   const { nowMs, stored, vrrp } = view;
   const receivesAdverts = vrrp.instances.some(
     ({ state, since, lastAdvert }) => state === 'BACKUP' && lastAdvert != null && lastAdvert.at >= since,
   );
   const advertsSinceMs = receivesAdverts ? (before?.advertsSinceMs ?? nowMs) : null;
-  const restraints = new Map<string, Restraint>([...vrrp.unproven].map((name) => [name, { isUnproven: true }]));
-  if (stored !== null && (findObstacle(listObstacles(view), 'resyncing') || expectsResync(view, advertsSinceMs)))
-    for (const name of listPreempting(stored)) restraints.set(name, { ...restraints.get(name), isNonPreempting: true });
-  return { restraints: Object.fromEntries(restraints), advertsSinceMs };
+  const awaitsResync =
+    findObstacle(listObstacles(view), 'resyncing') !== undefined || expectsResync(view, advertsSinceMs);
+  const byName = new Map(vrrp.instances.map((report) => [report.name, report]));
+  const peers = view.peers.all.filter((peer) => isInContact(peer, nowMs));
+  const [restraints, suspectedMs] = [new Map<string, Restraint>(), new Map<string, number>()];
+  for (const group of listLocalGroups(stored)) {
+    const reports = group.members.flatMap(({ name }) => byName.get(name) ?? []);
+    const masters = peers.filter(({ lastMessage }) => hasAny(lastMessage?.masters, group.members[0]?.ids ?? []));
+    const situation = { group, rating: ratings.get(group.id), reports, masters };
+    if (isMasterCutOff(view, situation)) suspectedMs.set(group.id, before?.suspectedMs.get(group.id) ?? nowMs);
+    const restraint = {
+      ...choosePriority(view, situation),
+      ...choosePreemption(view, situation, awaitsResync, nowMs - (suspectedMs.get(group.id) ?? nowMs)),
+    };
+    if (Object.keys(restraint).length > 0) for (const { name } of group.members) restraints.set(name, restraint);
+  }
+  return { restraints: Object.fromEntries(restraints), advertsSinceMs, suspectedMs };
 }
 
 /** When contact returns, a MASTER's advertisement can arrive before the peer sync message that starts the resync. */
@@ -29,10 +60,69 @@ function expectsResync({ nowMs, peers, resync }: AgentView, advertsSinceMs: numb
   return resync.isUnderWay !== undefined && isRecent && !peers.all.every((peer) => isInContact(peer, nowMs));
 }
 
-/** These instances preempt because of their configured priority. Others do so only if the MASTER has a failure. */
-function listPreempting({ config, self }: StoredConfig): string[] {
-  return config.instances.flatMap(({ name, preempt, speakers }) => {
-    const own = speakers.find(({ director }) => director === self)?.priority ?? 0;
-    return preempt && speakers.some(({ priority }) => priority < own) ? [name] : [];
-  });
+function choosePriority({ vrrp }: AgentView, { group, rating }: Situation): Restraint {
+  const name = group.members[0]?.name ?? '';
+  const [isUnproven, doubt, obstacles] = [vrrp.unproven.has(name), vrrp.doubts.get(name), rating?.obstacles ?? []];
+  const fails =
+    findObstacle(obstacles, 'no-quorum', 'table-failed') || (isUnproven && findObstacle(obstacles, 'unconfirmed'));
+  return {
+    ...(isUnproven && { isUnproven }),
+    ...(doubt?.isQuiet && { isQuiet: true }),
+    ...(doubt && fails && { isFailing: true }),
+  };
+}
+
+function choosePreemption(
+  view: AgentView,
+  situation: Situation,
+  awaitsResync: boolean,
+  suspectedMs: number,
+): Restraint {
+  const { group, rating, reports } = situation;
+  const mayFail = mayServeWorse(view, situation);
+  const servesNothing = group.services.length > 0 && (rating?.standing.failing ?? 0) >= group.services.length;
+  if (!mayFail && !servesNothing && suspectedMs >= 2 * GRACE_INTERVALS * (reports[0]?.advertIntervalMs ?? 1))
+    return { isPreempting: true };
+  if (!group.preempts) return {};
+  // The others preempt only after a failure of the MASTER, which cannot wait.
+  const isPreferred = group.members.some(({ priority, speakers }) =>
+    speakers.some((other) => other.priority < priority),
+  );
+  const waits = mayFail || isSplit(view, situation) || (isPreferred && (awaitsResync || servesNothing));
+  return waits ? { isNonPreempting: true } : {};
+}
+
+/** Whether the VIPs could be worse off here than on the MASTER, or the MASTER has lowered its priority for a failure. */
+function mayServeWorse({ nowMs, peers }: AgentView, { group, rating, masters }: Situation): boolean {
+  if (group.services.length === 0) return false;
+  if (rating === undefined || findObstacle(rating.obstacles, 'unconfirmed')) return true;
+  const [master] = masters.map((peer) => readStanding(peer, group.members[0]?.ids ?? []));
+  if (master === undefined) return rating.standing.failing > 0;
+  // This director may be about to see the same failure, so the automatic failover decides.
+  const isLowered = master.failing > 0 && !master.isUnproven && !peers.all.every((peer) => isInContact(peer, nowMs));
+  return isLowered || isWorse(rating.standing, master);
+}
+
+/** Whether a sync group hears its MASTER on one network but not on that of peer sync. Either director may be cut off. */
+function isSplit(view: AgentView, { reports, masters }: Situation): boolean {
+  const heard = reports.filter((report) => hearsMaster(view, report)).length;
+  return masters.length === 0 && heard > 0 && heard < reports.length;
+}
+
+function hearsMaster({ vrrp }: AgentView, { state, lastAdvert, advertIntervalMs }: InstanceReport): boolean {
+  return state === 'BACKUP' && (vrrp.reported?.wallMs ?? 0) - (lastAdvert?.at ?? 0) < 2 * advertIntervalMs;
+}
+
+/**
+ * Whether the MASTER still advertises but has no clients, and cannot hear this director on the clients' network. Only a
+ * takeover shows which of the two the clients can reach.
+ */
+function isMasterCutOff(view: AgentView, situation: Situation): boolean {
+  const { group, reports, masters } = situation;
+  if (reports.some(({ state }) => state !== 'BACKUP')) return false;
+  if (masters.length > 0) return masters.every((peer) => readStanding(peer, group.members[0]?.ids ?? []).isUnproven);
+  if (!isSplit(view, situation)) return false;
+  const highest = Math.max(...group.members.flatMap(({ speakers }) => speakers.map(({ priority }) => priority)));
+  const priorities = reports.flatMap((report) => (hearsMaster(view, report) && report.lastAdvert?.priority) || []);
+  return priorities.some((priority) => priority <= highest / QUIET_PRIORITY_DIVISOR);
 }

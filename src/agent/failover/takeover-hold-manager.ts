@@ -67,7 +67,7 @@ export class HoldManager {
     if (this.#joinHolds.update(this.#options.view.vrrp.instances) > 0 || hasExpired) this.#options.onChange();
   }
 
-  get requests(): Omit<HoldRequests, 'deferrals'> {
+  get requests(): Pick<HoldRequests, 'requested' | 'joining'> {
     return { requested: this.#getActiveHolds(), joining: this.#joinHolds.vrrpHolds };
   }
 

@@ -50,6 +50,8 @@ export interface VrrpClientOptions {
 export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
 export class VrrpClient {
+  /** When the last report arrived. */
+  reported: { readonly atMs: number; readonly wallMs: number } | null = null;
   readonly #options: VrrpClientOptions;
   /** The last published message of each type on this connection, as JSON. */
   readonly #published = new Map<ToVrrp['type'], string>();
@@ -227,7 +229,9 @@ export class VrrpClient {
   }
 
   #handleReport(report: FullReport): void {
+    const { clock } = this.#options;
     this.#report = report;
+    this.reported = { atMs: clock.now(), wallMs: clock.wall() };
     if (report.offersChanges) this.send({ type: 'send-changes' });
     this.#options.onReport(report.instances);
     if (this.#hasFirstReport) return;

@@ -104,7 +104,7 @@ export class ResyncManager {
   /** Whether the receiving sync daemon runs, and the VRRP roles are known. */
   #canLoad(): boolean {
     const { table, vrrp, stored } = this.#options.view;
-    return table.hearsSync && (vrrp.hasReported || stored?.config.instances.length === 0);
+    return table.hearsSync && (vrrp.reported !== null || stored?.config.instances.length === 0);
   }
 
   /** Copies the tables of all peers again. */

@@ -26,6 +26,7 @@
  */
 import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 import { packTexts, unpackTexts } from './packed-texts.ts';
+import { formatStandings, parseStanding, type Standing } from './standings.ts';
 
 /** A weight override for one realserver, or a tombstone that records the removal of an override. Times are epoch ms. */
 export interface PeerOverrideEntry {
@@ -84,6 +85,8 @@ export interface PeerSyncMessage {
   readonly offersResync?: true;
   /** The first VIP of each announcement whose lease the sender renews. Absent if there is none. */
   readonly announcedVips?: readonly string[];
+  /** Absent before release 0.19.0. */
+  readonly standings?: readonly Standing[];
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -110,6 +113,9 @@ const PART_BUSY = 11;
 const PART_RESYNC = 12;
 /** The type code of the optional message part that carries `announcedVips`, which is always packed. */
 const PART_ANNOUNCED = 13;
+/** The type code of the optional message part that carries `standings`, which is always packed. */
+const PART_STANDINGS = 14;
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
@@ -135,6 +141,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.isBusy) writePart(writer, PART_BUSY, []);
   if (message.offersResync) writePart(writer, PART_RESYNC, []);
   if (message.announcedVips !== undefined) writePacked(writer, PART_ANNOUNCED, message.announcedVips);
+  if (message.standings !== undefined) writePacked(writer, PART_STANDINGS, formatStandings(message.standings));
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -218,6 +225,7 @@ type OptionalParts = Pick<
   | 'isBusy'
   | 'offersResync'
   | 'announcedVips'
+  | 'standings'
 >;
 
 function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
@@ -242,10 +250,12 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
   };
   const masters = readPacked(PART_PACKED_MASTERS);
   const announcedVips = readPacked(PART_ANNOUNCED);
+  const standings = readPacked(PART_STANDINGS)?.map(parseStanding);
   const relayedVips = readPacked(PART_PACKED_RELAYED) ?? readTexts(parts.get(PART_RELAYED));
   return {
     ...(masters && { masters }),
     ...(announcedVips && { announcedVips }),
+    ...(standings && { standings }),
     degradedVips: readPacked(PART_PACKED_DEGRADED) ?? readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
     ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),
@@ -288,7 +298,7 @@ function readSafeInteger(reader: Reader): number {
 }
 
 function writeText(writer: Writer, text: string): void {
-  const bytes = new TextEncoder().encode(text);
+  const bytes = Buffer.from(text);
   if (bytes.length > 0xffff) throw new RangeError(`string is too long: ${bytes.length} bytes (maximum 65535)`);
   writer.u16(bytes.length).bytes(bytes);
 }
@@ -296,7 +306,7 @@ function writeText(writer: Writer, text: string): void {
 function readText(reader: Reader): string {
   const bytes = reader.bytes(reader.u16());
   try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+    return UTF8.decode(bytes);
   } catch {
     throw new MalformedError('string is not valid UTF-8');
   }

@@ -8,7 +8,7 @@ import { FakeAnnouncementNetwork } from '../kernel/fakes/fake-announcement-netwo
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
-import { createLiveView } from '../view-fixture.ts';
+import { createLiveView, NO_QUORUM, WELL } from '../view-fixture.ts';
 
 const VIP = '10.9.0.1';
 
@@ -50,12 +50,12 @@ function start({
   };
   const stored = buildConfig(keys);
   const view = createLiveView(() => {
-    const { hasLostQuorum = () => false, hasOtherDrains = () => false, errorsSinceMs, hearsSync } = seen;
+    const { rating = WELL, hasOtherDrains = () => false, errorsSinceMs, hearsSync } = seen;
     const all = [{ director: 'lb2', lastMessage: { atMs: clock.now(), ...message } }];
     return {
       nowMs: clock.now(),
       stored,
-      checks: { overdueMs: seen.delayMs, awaitsFirstResults: !seen.hasFirstResults, hasLostQuorum },
+      checks: { overdueMs: seen.delayMs, awaitsFirstResults: !seen.hasFirstResults, getRating: () => rating },
       table: { hasMarks: seen.isConfigured, errorsSinceMs, hearsSync },
       peers: { all, withOtherLists: all.filter(hasOtherDrains) },
       resync: { isUnderWay: seen.isResyncing },
@@ -86,7 +86,7 @@ function start({
   return { announcer, stateFolder, clock, network, seen, message, after };
 }
 
-const NO_QUORUM = { hasLostQuorum: () => true };
+const FAILING = { rating: NO_QUORUM };
 
 it('accepts packets at once, and announces after the link has been up', () => {
   const { network, after } = start();
@@ -109,10 +109,10 @@ it.each([
   [{ own: { isResyncing: true }, peer: { announcedVips: undefined, generation: 2, hash: 'other' } }, /^announced/],
   [{ own: { isResyncing: true }, peer: { atMs: -9_000 } }, /^announced/],
   [{ peer: { generation: 2, isRecipientRemoved: true } }, /^withdrawn: the configuration of lb2/],
-  [{ own: NO_QUORUM }, /^withdrawn: the checks of service http fail here, but pass on lb2/],
-  [{ own: NO_QUORUM, peer: { degradedVips: [VIP] } }, /^announced/],
-  [{ own: NO_QUORUM, peer: { announcedVips: [] } }, /^announced/],
-  [{ own: NO_QUORUM, peer: { degradedVips: [VIP] }, keys: { onQuorumLoss: 'withdraw' } }, /^withdrawn: service http/],
+  [{ own: FAILING }, /^withdrawn: the checks of service http fail here, but pass on lb2/],
+  [{ own: FAILING, peer: { degradedVips: [VIP] } }, /^announced/],
+  [{ own: FAILING, peer: { announcedVips: [] } }, /^announced/],
+  [{ own: FAILING, peer: { degradedVips: [VIP] }, keys: { onQuorumLoss: 'withdraw' } }, /^withdrawn: service http/],
 ])('decides after 5 s with %j', (options, expected) => {
   const { network, after } = start(options);
   const outcome = after(5_000);

@@ -3,7 +3,7 @@ import { decideStepDown } from '../../../src/agent/decisions/automatic-step-down
 import { isReady } from '../../../src/agent/decisions/holds.ts';
 import { getInstanceGroup, listObstacles } from '../../../src/agent/decisions/obstacles.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
-import { createView } from '../view-fixture.ts';
+import { createView, NO_QUORUM, POOR, WELL } from '../view-fixture.ts';
 
 const stored = storedConfig(`
 cluster: test
@@ -21,7 +21,7 @@ services:
   both: { listen: ['10.77.1.101:81', '10.77.1.103:81'], mode: dr, scheduler: wrr, realservers: [web1] }
 `);
 
-describe('reachability per instance', () => {
+describe('the services of an instance', () => {
   const served = stored.config.instances.map(({ name }) => [
     name,
     getInstanceGroup(createView({ stored }), name).services,
@@ -36,8 +36,8 @@ describe('reachability per instance', () => {
     ['lists the instance of an unhealthy service', ['both'], ['10.77.1.100']],
     ['lists both instances if a shared service is unhealthy', ['web'], ['10.77.1.100', '10.77.1.102']],
   ])('%s', (_what, well, expected) => {
-    const checks = { getReachability: (service) => (well.includes(service) ? 'well' : 'poor') };
-    expect(decideStepDown(createView({ stored, checks })).degradedVips).toEqual(expected);
+    const checks = { getRating: (service) => (well.includes(service) ? WELL : POOR) };
+    expect(decideStepDown(createView({ stored, checks }), () => false).degradedVips).toEqual(expected);
   });
 });
 
@@ -59,9 +59,13 @@ it.each([
   ['resyncing', { resync: { isUnderWay: true } }],
   ['no-sync-daemon', { table: { hearsSync: false } }],
   ['unproven', { vrrp: { unproven: new Set(['other']) } }],
-  ['', { vrrp: { unproven: new Set(['public']) }, checks: { hasLostQuorum: (name) => name === 'web' } }],
-  ['degraded both, fail-open both', { checks: { getReachability: () => 'failing' } }],
-  ['degraded both, no-quorum both', { checks: { getReachability: () => 'poor', hasLostQuorum: () => true } }],
+  [
+    '',
+    { vrrp: { unproven: new Set(['public']) }, checks: { getRating: (name) => (name === 'web' ? NO_QUORUM : WELL) } },
+  ],
+  ['degraded both, fail-open both', { checks: { getRating: () => ({ ...POOR, isFailOpen: true }) } }],
+  ['degraded both, no-quorum both, no-realservers both', { checks: { getRating: () => NO_QUORUM } }],
+  ['degraded both, unconfirmed both', { checks: { getRating: () => ({ ...POOR, quorum: 'unconfirmed' }) } }],
 ])('finds the obstacles "%s" in %j', (expected, changes) => {
   const view = createView({ stored, ...changes });
   const obstacles = listObstacles(view, getInstanceGroup(view, 'other'));

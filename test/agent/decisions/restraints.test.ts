@@ -1,6 +1,7 @@
 /** Tests when the supervisor restrains a VRRP instance. */
 
 import { describe, expect, it } from 'vitest';
+import { decideStepDown } from '../../../src/agent/decisions/automatic-step-down.ts';
 import { decideRestraints } from '../../../src/agent/decisions/restraints.ts';
 import { IsolationTracker } from '../../../src/agent/failover/isolation-tracker.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
@@ -25,10 +26,10 @@ function createDirector({ instance = '', self = 'lb1', change = (text) => text, 
     table: { entries: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }] },
     resync: { isUnderWay: world.isResyncing },
   }));
-  let decision = decideRestraints(view);
+  let decision = decideRestraints(view, new Map());
   const update = () => {
     isolation.update(view, () => world.hasNeighbours);
-    decision = decideRestraints(view, decision);
+    decision = decideRestraints(view, decideStepDown(view, () => false).ratings, decision);
   };
   /** Changes the world, and returns the restraints after some seconds. */
   return (seconds, changes = {}) => {

@@ -98,6 +98,14 @@ describe('a peer sync message', () => {
     since: anyInteger,
     until: fc.option(anyInteger),
   });
+  const standing = fc.record({
+    vip: fc.constantFrom('10.0.0.1', 'instance a'),
+    failing: fc.integer({ min: 1, max: 1_000_000 }),
+    empty: fc.nat(),
+    isUnready: fc.boolean(),
+    isUnproven: fc.boolean(),
+    isLeaving: fc.boolean(),
+  });
   const any: fc.Arbitrary<PeerSyncMessage> = fc.record({
     cluster: text,
     director: text,
@@ -110,6 +118,7 @@ describe('a peer sync message', () => {
     masters: fc.array(text, { maxLength: 3 }),
     degradedVips: fc.option(fc.array(text, { maxLength: 3 })),
     entries: fc.array(entry, { maxLength: 4 }),
+    standings: fc.array(standing, { maxLength: 1 }),
   });
 
   it('round-trips any message', () => {

@@ -66,6 +66,7 @@ function buildInstanceReport(instance: Instance, offsetMs: number): Omit<Instanc
   const { virtualMac } = instance.setup;
   const { setup, state, cause, priority, master, advertsReceived, dropped, waitingFor } = instance;
   const { handingOver, lameDuck } = instance;
+  const loweredPriority = getAdvertisedPriority(instance);
   const toEpochMs = (ms: number): number => Math.round(ms + offsetMs);
   return {
     name: setup.name,
@@ -77,7 +78,7 @@ function buildInstanceReport(instance: Instance, offsetMs: number): Omit<Instanc
     cause,
     priority,
     basePriority: setup.basePriority,
-    ...(state === 'MASTER' && instance.lowersPriority && { loweredPriority: getAdvertisedPriority(instance) }),
+    ...(state === 'MASTER' && loweredPriority < priority && { loweredPriority }),
     vips: setup.addresses.map(({ address }) => address),
     master,
     advertIntervalMs: setup.advertIntervalMs,

@@ -33,6 +33,8 @@ interface ProcessDependencies extends LoopDependencies {
 }
 
 const REPORT_INTERVAL_MS = 1_000;
+/** systemd gives up on a supervisor that has not started after this time. */
+const SUPERVISOR_START_MS = 60_000;
 
 /**
  * Starts the components of the VRRP process.
@@ -100,9 +102,10 @@ export function startVrrpProcess(
 
 /**
  * Delays becoming MASTER after start-up, because this director may have missed a configuration change while it was
- * down. The delay ends when the supervisor reports which instances may become MASTER, or after two seconds. Instances
- * that were MASTER just before a restart of this process keep their VIPs. An instance that has not heard its MASTER
- * since this director joined waits without a time limit.
+ * down. The delay ends when the supervisor reports which instances may become MASTER. Without a supervisor, it lasts two
+ * seconds, or a minute until an advertisement shows that the configuration still fits. Instances that were MASTER just
+ * before a restart of this process keep their VIPs. An instance that has not heard its MASTER since this director
+ * joined waits without a time limit.
  */
 function holdUntilSupervisorReports(
   loop: VrrpLoop,
@@ -110,10 +113,13 @@ function holdUntilSupervisorReports(
   { clock, fs }: ProcessDependencies,
 ): void {
   const holds = (readStateFile(fs, join(dirname(config), JOINING_FILE), JOINING_FORMAT).value ?? []).map(toJoinHold);
-  const untilMs = clock.now() + WAIT_FOR_PEERS_MS;
-  const reason = 'the agent to check the state of the other directors';
+  const nowMs = Math.round(clock.now());
+  const hold = { instance: null, reason: 'the agent to check the state of the other directors', endsAlone: false };
   if (fs.existsSync(join(dirname(config), 'exchange.key')))
-    holds.push({ instance: null, reason, untilMs, endsAlone: false });
+    holds.push(
+      { ...hold, untilMs: nowMs + WAIT_FOR_PEERS_MS },
+      { ...hold, untilMs: nowMs + SUPERVISOR_START_MS, silentSinceMs: nowMs },
+    );
   if (holds.length > 0) loop.handleMessage({ type: 'holds', holds });
 }
 

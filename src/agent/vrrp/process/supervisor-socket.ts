@@ -136,6 +136,7 @@ const holdsSchema: z.ZodMiniType<readonly Hold[]> = z.array(
     untilMs: z.nullable(timeSchema),
     endsAlone: z.boolean(),
     isFault: z.exactOptional(z.literal(true)),
+    silentSinceMs: z.exactOptional(timeSchema),
   }),
 );
 
@@ -166,6 +167,7 @@ function toMessage(value: Record<string, unknown>): ToVrrp | undefined {
     case 'restraints':
       return isRestraints(value['restraints']) ? (value as unknown as ToVrrp) : undefined;
     case 'yield':
+    case 'concede':
       return z.validate(yieldSchema, value) ? (value as unknown as ToVrrp) : undefined;
     case 'relay-ready':
     case 'end-lame-duck':

@@ -71,6 +71,7 @@ function recordAdvertisement(
  */
 function mayPreempt(instance: Instance, nowMs: number): boolean {
   const { setup, priority, yielded, restraint } = instance;
+  if (restraint?.isPreempting) return true;
   const preempts = priority === 255 || (setup.preempt && !restraint?.isNonPreempting);
   return preempts && !yielded && nowMs >= getPreemptFromMs(instance, nowMs);
 }

@@ -50,7 +50,10 @@ export interface Relay {
 /** See restraints.ts. */
 export interface Restraint {
   readonly isUnproven?: true;
+  readonly isQuiet?: true;
+  readonly isFailing?: true;
   readonly isNonPreempting?: true;
+  readonly isPreempting?: true;
 }
 
 /** The restrained instances, by name. */
@@ -188,8 +191,8 @@ export type InstanceEvent =
   /** Requested hand-over. If no peer takes over by `deadlineMs`, the instance stays MASTER. */
   | { readonly type: 'hand-over'; readonly cause: string; readonly deadlineMs: number }
   /**
-   * A successor has taken over the rest of the sync group. This member steps down too, but keeps serving its existing
-   * connections.
+   * A successor has taken over the rest of the sync group, or the supervisor knows of a better MASTER. The instance
+   * steps down, but keeps serving its existing connections.
    */
   | { readonly type: 'silence'; readonly cause: string }
   /** Another member of the sync group, or the supervisor, has noticed a second MASTER. */

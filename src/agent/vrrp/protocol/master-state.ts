@@ -32,8 +32,9 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 function describePriorities(instance: Instance, { advertisement, source }: EventOf<'advertisement'>): string {
-  const why = instance.lowersPriority ? ' (lowered, because this director may have been cut off)' : '';
-  return `${source} advertises priority ${advertisement.priority}, local priority is ${getAdvertisedPriority(instance)}${why}`;
+  const own = getAdvertisedPriority(instance);
+  const why = own < instance.priority ? ' (lowered, because this director may have been cut off)' : '';
+  return `${source} advertises priority ${advertisement.priority}, local priority is ${own}${why}`;
 }
 
 /** Extension: takes back what the other MASTER may have claimed, in the ARP caches and through a notify command. */

@@ -4,13 +4,17 @@
  *
  * - An *unproven* instance may be cut off from the network. If it becomes MASTER because no advertisement arrives, it
  * advertises a low priority. It still serves, but a MASTER with a normal priority wins the next election.
- * - A *non-preempting* instance accepts a MASTER with a lower priority.
+ * - A *quiet* MASTER has no clients while it may have a rival. It advertises half of its priority.
+ * - A *failing* MASTER cannot serve while it may have a rival. It advertises priority 2, or 1 if it has no clients.
+ * - A *non-preempting* instance accepts a MASTER with a lower priority, and a *preempting* one does not.
  */
 import type { EventOf, Instance, Restraints, Step } from './instance-state.ts';
 import { masterDownMs } from './timer-intervals.ts';
 
 /** The priorities from `prefer` are 10 apart, so two unproven MASTERs keep their order. */
 const LOW_PRIORITY_DIVISOR = 10;
+export const QUIET_PRIORITY_DIVISOR = 2;
+const FLAGS = ['isUnproven', 'isQuiet', 'isFailing', 'isNonPreempting', 'isPreempting'] as const;
 
 /**
  * How long a MASTER with a lowered priority waits between an advertisement and its announcement. If the network has just
@@ -21,17 +25,18 @@ export const ANSWER_WAIT_MS = 100;
 /** A sign of contact counts after this many advertisement intervals, in which another MASTER would have advertised. */
 export const GRACE_INTERVALS = 3;
 
-export function getAdvertisedPriority({ priority, lowersPriority }: Instance): number {
-  return lowersPriority && priority < 255 ? Math.max(1, Math.floor(priority / LOW_PRIORITY_DIVISOR)) : priority;
+export function getAdvertisedPriority({ priority, lowersPriority, restraint }: Instance): number {
+  if (priority === 255) return priority;
+  if (restraint?.isFailing) return Math.min(priority, restraint.isUnproven || restraint.isQuiet ? 1 : 2);
+  const divisor = lowersPriority ? LOW_PRIORITY_DIVISOR : restraint?.isQuiet ? QUIET_PRIORITY_DIVISOR : 1;
+  return Math.max(1, Math.floor(priority / divisor));
 }
 
 /** Returns the event that gives an instance its restraint, or undefined if it already has it. */
 export function findRestraintChange(instance: Instance, restraints: Restraints = {}): EventOf<'restrain'> | undefined {
   const { name } = instance.setup;
   const restraint = Object.hasOwn(restraints, name) ? restraints[name] : undefined;
-  const isSame =
-    restraint?.isUnproven === instance.restraint?.isUnproven &&
-    restraint?.isNonPreempting === instance.restraint?.isNonPreempting;
+  const isSame = FLAGS.every((flag) => restraint?.[flag] === instance.restraint?.[flag]);
   return isSame ? undefined : { type: 'restrain', restraint: restraint ?? {} };
 }
 
@@ -44,7 +49,8 @@ export function onRestrain(before: Instance, { restraint }: EventOf<'restrain'>)
     restraint,
     ...(restraint.isUnproven && (lowersPriority || isLate) && { lowersPriority: true }),
   };
-  return { instance: restraint.isNonPreempting ? cancelPreemption(instance) : instance, effects: [] };
+  const stopsPreempting = restraint.isNonPreempting || (before.restraint?.isPreempting && !restraint.isPreempting);
+  return { instance: stopsPreempting ? cancelPreemption(instance) : instance, effects: [] };
 }
 
 /** An instance that preempts has not restarted its timer at the last advertisement, so this does it afterwards. */

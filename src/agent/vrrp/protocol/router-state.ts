@@ -102,6 +102,7 @@ type RouterInput =
   | { readonly type: 'relay-ready'; readonly instance: string }
   | { readonly type: 'end-lame-duck'; readonly instance: string }
   | { readonly type: 'reclaim'; readonly instance: string }
+  | { readonly type: 'concede'; readonly instance: string; readonly cause: string }
   | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
   | { readonly type: 'stop'; readonly release: boolean };
 

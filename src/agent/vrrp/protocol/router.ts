@@ -104,6 +104,9 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
     case 'reclaim':
       draft.dispatch(event.instance, { type: event.type });
       break;
+    case 'concede':
+      draft.dispatch(event.instance, { type: 'silence', cause: event.cause });
+      break;
     case 'addresses-removed':
       onAddressesRemoved(draft, event.interface, event.addresses);
       break;

@@ -62,6 +62,8 @@ export type ToVrrp =
   | { readonly type: 'end-lame-duck'; readonly instance: string }
   /** Tells a MASTER to announce its VIPs as after a second MASTER. Releases before 0.18.0 ignore it. */
   | { readonly type: 'reclaim'; readonly instance: string }
+  /** Tells a MASTER to step down for another one that it cannot hear. Releases before 0.19.0 ignore it. */
+  | { readonly type: 'concede'; readonly instance: string; readonly cause: string }
   /**
    * Starts or stops writing all VRRP events, and the actions that they cause, to a file for later replay
    * (event-recording-format.ts).

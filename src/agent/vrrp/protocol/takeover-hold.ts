@@ -29,6 +29,8 @@ export interface Hold {
    * 0.1.0 treats such a hold as an ordinary one.
    */
   readonly isFault?: true;
+  /** If set, an advertisement after this time ends the hold. Releases before 0.19.0 ignore it. */
+  readonly silentSinceMs?: number;
 }
 
 /**
@@ -52,6 +54,7 @@ export function applyHolds(
   const faults = [...eligibility.faults, ...listHoldFaults(holds, instance.setup.name, nowMs)];
   if (instance.state === 'MASTER') return { ...eligibility, faults };
   const active = listHoldsOf(holds, instance.setup.name)
+    .filter(({ silentSinceMs = Number.POSITIVE_INFINITY }) => (instance.heardAtMs ?? 0) <= silentSinceMs)
     .map((hold) => ({ reason: hold.reason, endsAtMs: getHoldEndMs(hold, instance) }))
     .filter(({ endsAtMs }) => endsAtMs === null || nowMs < endsAtMs);
   if (active.length === 0) return eligibility;

@@ -1,17 +1,23 @@
-/** The interfaces, addresses and local routes of announced VIPs, in memory. Addresses do not expire. */
+/** The interfaces, addresses and local routes of announced VIPs, in memory. Addresses expire only with a clock. */
 export class FakeAnnouncementNetwork {
   interfaces = [{ index: 2, name: 'eth1', up: true, running: true, alias: '' }];
   /** The lifetime of each address, by interface name. */
   readonly assigned = new Map();
   accepted = [];
+  readonly #clock;
+  readonly #addedMs = new Map();
+
+  constructor(clock = { now: () => 0 }) {
+    this.#clock = clock;
+  }
 
   links() {
-    return structuredClone(this.interfaces);
+    return this.interfaces.map((link) => ({ ...link }));
   }
 
   addresses() {
     return this.interfaces.flatMap(({ index, name }) =>
-      [...(this.assigned.get(name) ?? [])].map(([address, validSeconds]) => ({
+      Object.entries(this.on(name)).map(([address, validSeconds]) => ({
         ifindex: index,
         address,
         validSeconds,
@@ -20,9 +26,13 @@ export class FakeAnnouncementNetwork {
     );
   }
 
-  /** Returns the addresses of an interface with their lifetimes. */
+  /** Returns the addresses of an interface with their remaining lifetimes. */
   on(name) {
-    return Object.fromEntries(this.assigned.get(name) ?? []);
+    const remaining = [...(this.assigned.get(name) ?? [])].map(([vip, seconds]) => {
+      const ageMs = this.#clock.now() - (this.#addedMs.get(`${name} ${vip}`) ?? 0);
+      return [vip, seconds && seconds - Math.floor(ageMs / 1_000)];
+    });
+    return Object.fromEntries(remaining.filter(([, seconds]) => seconds === null || seconds > 0));
   }
 
   createDummy(name) {
@@ -42,7 +52,10 @@ export class FakeAnnouncementNetwork {
   }
 
   addAddresses(device, vips, validSeconds) {
-    for (const vip of vips) this.assigned.set(device, (this.assigned.get(device) ?? new Map()).set(vip, validSeconds));
+    for (const vip of vips) {
+      this.assigned.set(device, (this.assigned.get(device) ?? new Map()).set(vip, validSeconds));
+      this.#addedMs.set(`${device} ${vip}`, this.#clock.now());
+    }
   }
 
   removeAddresses(device, vips) {

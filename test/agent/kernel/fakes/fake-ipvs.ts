@@ -43,6 +43,10 @@ export class FakeIpvs implements Ipvs {
 
   async read(): Promise<readonly ServiceEntry[]> {
     this.#assertLoaded('read IPVS table');
+    return this.entries;
+  }
+
+  get entries(): readonly ServiceEntry[] {
     this.#entries ??= [...this.#services.values()].map(({ entry, destinations }) => ({
       ...entry,
       destinations: [...destinations.values()].reverse(),
@@ -103,6 +107,16 @@ export class FakeIpvs implements Ipvs {
     const entry = destinations?.get(destination);
     if (entry === undefined) throw new RangeError(`no destination ${destination} in ${service}`);
     destinations?.set(destination, { ...entry, ...counters });
+    this.#entries = null;
+  }
+
+  /** Counts a client's packet, and keeps one connection open on each destination. */
+  countPacket(service: string): void {
+    const found = this.#services.get(service);
+    if (found === undefined) return;
+    found.entry = { ...found.entry, stats: { ...found.entry.stats, inPackets: found.entry.stats.inPackets + 1 } };
+    for (const [key, entry] of found.destinations)
+      if (entry.active === 0) this.setCounters(service, key, { active: 1 });
     this.#entries = null;
   }
 

@@ -1,0 +1,109 @@
+/**
+ * Keeps one MASTER while advertisements do not arrive but peer sync messages do, as behind a firewall or during a change
+ * of the VRID. A BACKUP does not take over from a peer that reports being MASTER, and one of two MASTERs concedes.
+ *
+ * A message proves nothing about another network, whose two halves may each need a MASTER. The rule therefore applies
+ * to an instance on another network only while the configurations differ.
+ */
+import { hasConfig, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
+import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
+import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
+import type { Standing } from '../wire/standings.ts';
+import type { AgentView } from './agent-view.ts';
+import { type LocalInstance, listLocalInstances } from './local-instances.ts';
+import { hasAny, isWorse, readStanding } from './standing.ts';
+
+/** Advertisements count as missing, and VRRP as unable to end a contest, after this many intervals of at least 1 s. */
+const PATIENCE_INTERVALS = 1.5;
+/** A supervisor still reports its MASTER role for up to 4 s after its VRRP process has hung. */
+const STALE_CLAIM_MS = 5_000;
+
+export interface Rival {
+  readonly peer: string;
+  /** Since when both directors are MASTER, or null. */
+  readonly contestMs: number | null;
+  /** Set if this director leaves the role to the peer. */
+  readonly hold: Hold | undefined;
+  /** Whether the peer has certainly been MASTER without being heard, and has not only hung or died. */
+  readonly isUnheard: boolean;
+  readonly hasSameConfig: boolean;
+}
+
+export interface RivalDecision {
+  /** By the name of the instance. */
+  readonly rivals: ReadonlyMap<string, Rival>;
+  readonly messages: readonly ToVrrp[];
+}
+
+/** @param getStanding - returns what this director tells its peers about an instance */
+export function decideRivals(
+  view: AgentView,
+  getStanding: (instance: LocalInstance) => Standing,
+  before?: RivalDecision,
+): RivalDecision {
+  const reports = new Map(view.vrrp.instances.map((report) => [report.name, report]));
+  const peers = view.peers.all.filter((peer) => isInContact(peer, view.nowMs));
+  const [rivals, messages] = [new Map<string, Rival>(), [] as ToVrrp[]];
+  for (const instance of listLocalInstances(view.stored)) {
+    const [{ name, ids }, last] = [instance, before?.rivals.get(instance.name)];
+    const report = reports.get(name);
+    const peer = peers.find(({ lastMessage }) => hasAny(lastMessage?.masters, ids));
+    const rival = peer && report ? rate(view, instance, report, peer, getStanding, last) : keep(view, instance, last);
+    if (rival === undefined) continue;
+    rivals.set(name, rival);
+    const cause = `${rival.peer} is MASTER too, and its advertisements do not arrive`;
+    if (rival.hold && report?.state === 'MASTER') messages.push({ type: 'concede', instance: name, cause });
+  }
+  return { rivals, messages };
+}
+
+function rate(
+  view: AgentView,
+  instance: LocalInstance,
+  report: InstanceReport,
+  peer: Peer,
+  getStanding: (instance: LocalInstance) => Standing,
+  before: Rival | undefined,
+): Rival | undefined {
+  const [{ stored, nowMs, vrrp }, claimMs] = [view, peer.lastMessage?.atMs ?? 0];
+  const hasSameConfig = stored !== null && hasConfig(peer, stored);
+  if (vrrp.reported === null || (!instance.sharesNetwork && hasSameConfig)) return undefined;
+  const patienceMs = PATIENCE_INTERVALS * Math.max(1_000, report.advertIntervalMs);
+  // The wall time up to which both the claim and the report are known to hold.
+  const knownAt = vrrp.reported.wallMs - Math.max(0, vrrp.reported.atMs - claimMs);
+  const silentMs = knownAt - (report.lastAdvert?.at ?? 0);
+  const isMaster = report.state === 'MASTER';
+  if (!isMaster && silentMs < patienceMs) return undefined;
+  const contestMs = isMaster ? (before?.contestMs ?? nowMs) : null;
+  const isUnheard = before?.isUnheard || Math.min(silentMs, knownAt - report.since) >= patienceMs + STALE_CLAIM_MS;
+  const isDue = contestMs === null || (claimMs - contestMs >= patienceMs && knownAt - report.since >= STALE_CLAIM_MS);
+  const givesWay = isDue && mustGiveWay(view, instance, isMaster, getStanding(instance), peer);
+  const hold = {
+    instance: instance.name,
+    reason: `an advertisement from ${peer.director}, which reports that it is MASTER`,
+    untilMs: Math.round(claimMs + PEER_TIMEOUT_MS),
+    endsAlone: false,
+    silentSinceMs: Math.round(vrrp.reported.atMs),
+  };
+  return { peer: peer.director, contestMs, hold: givesWay ? hold : undefined, isUnheard, hasSameConfig };
+}
+
+/** The hold outlasts a restart of the MASTER's agent, but not its report that it is a BACKUP. */
+function keep({ peers, nowMs }: AgentView, { ids }: LocalInstance, before: Rival | undefined): Rival | undefined {
+  if (!before?.isUnheard || nowMs >= (before.hold?.untilMs ?? 0)) return undefined;
+  const peer = peers.all.find(({ director }) => director === before.peer);
+  return peer && (!isInContact(peer, nowMs) || readStanding(peer, ids).isUnready) ? before : undefined;
+}
+
+/** Both directors must come to opposite results, so this reads only what each tells the other. */
+function mustGiveWay(view: AgentView, instance: LocalInstance, isMaster: boolean, own: Standing, peer: Peer): boolean {
+  const [other, { generation = 0, standings } = {}] = [readStanding(peer, instance.ids), peer.lastMessage ?? undefined];
+  const [ownGeneration, self] = [view.peers.confirmed?.generation ?? 0, view.stored?.self ?? ''];
+  if (!isMaster && instance.sharesNetwork) return !other.isLeaving;
+  // An older release never concedes, and does not announce the VIPs again after this director has.
+  if (standings === undefined) return instance.sharesNetwork && own.isUnproven && !isWorse(other, own);
+  if (isWorse(own, other) || isWorse(other, own)) return isWorse(own, other);
+  if (!instance.sharesNetwork) return generation > ownGeneration;
+  if (own.isUnproven !== other.isUnproven) return own.isUnproven;
+  return generation === ownGeneration ? peer.director < self : generation > ownGeneration;
+}

@@ -1,0 +1,162 @@
+/**
+ * Two Ethernet segments. eth1 has the router with the clients behind it, and eth2 has the realservers. A cut drops
+ * frames and leaves the carrier up.
+ */
+import { Duplex } from 'node:stream';
+import { parseArpSender } from '../../src/agent/wire/arp.ts';
+import type { VirtualTime } from './virtual-time.ts';
+
+const LATENCY_MS = 0.5;
+const RETRANSMIT_MS = 1_000;
+const CONNECT_TIMEOUT_MS = 3_000;
+
+export const toSegment = (address) => (address.startsWith('10.9.0.') ? 'eth1' : 'eth2');
+
+export class Network {
+  /** Each function says whether it drops `{from, to, segment, protocol}`. */
+  readonly cuts = new Set();
+  /** Each `{loss, delayMs}` applies to all packets between directors. */
+  readonly disturbances = new Set();
+  /** The ARP cache of the router and the realservers: the director for each VIP. */
+  readonly arp = new Map();
+  readonly directors = [];
+  readonly #time: VirtualTime;
+  readonly #random;
+  readonly #sockets = new Set();
+
+  constructor(time: VirtualTime, random) {
+    this.#time = time;
+    this.#random = random;
+  }
+
+  passes(from, to, segment, protocol = 'other') {
+    for (const drops of this.cuts) if (drops({ from, to, segment, protocol })) return false;
+    return true;
+  }
+
+  connects(one, other, segment, protocol?) {
+    return this.passes(one, other, segment, protocol) && this.passes(other, one, segment, protocol);
+  }
+
+  /** Returns the outside of a director's process, as the agent expects it. */
+  attach(director, process) {
+    const open = (socket) => {
+      const own = { ...socket, director, process };
+      const close = () => void this.#sockets.delete(own);
+      this.#sockets.add(own);
+      process.onExit(close);
+      return close;
+    };
+    return {
+      network: { open: (options, handlers) => this.#openVrrp(director, open, options, handlers) },
+      datagrams: { open: ({ address }, handlers) => this.#openUdp(director, open, address, handlers) },
+      claims: { listen: (segment, _family, receive) => open({ protocol: 'arp', segment, receive }) },
+      frames: { getMac: () => director.mac, sendFrame: (segment, frame) => this.#sendArp(director, segment, frame) },
+      resyncTransport: {
+        connect: (from, to) => this.#connect(director, process, from, to),
+        createListener: ({ onStream }) => createListener(open, onStream),
+      },
+    };
+  }
+
+  #transmit(sender, protocol, segment, isAddressed, deliver) {
+    for (const socket of this.#sockets) {
+      if (socket.protocol !== protocol || socket.segment !== segment || socket.director === sender) continue;
+      if (!isAddressed(socket) || !this.passes(sender.name, socket.director.name, segment, protocol)) continue;
+      let delayMs = LATENCY_MS;
+      for (const { loss, delayMs: mostMs } of this.disturbances)
+        delayMs += this.#random() < loss ? Infinity : this.#random() * mostMs;
+      if (delayMs < Infinity) socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
+    }
+  }
+
+  #openVrrp(director, open, { interface: segment, source, transport, group, sendsOnly }, { onPacket }) {
+    const addresses = sendsOnly ? [] : transport === 'multicast' ? [source, group] : [source];
+    const send = (payload, destination) => {
+      const packet = { payload: payload.slice(), source, destination, ttl: 255, ifindex: 1 };
+      const deliver = ({ receive, process }) => receive({ ...packet, receivedAtMs: process.clock.now() });
+      this.#transmit(director, 'vrrp', segment, (socket) => socket.addresses.includes(destination), deliver);
+    };
+    return { send, close: open({ protocol: 'vrrp', segment, addresses, receive: onPacket }) };
+  }
+
+  #openUdp(director, open, address, { onOpen, onDatagram }) {
+    const segment = toSegment(address);
+    const send = (bytes, to) => {
+      const deliver = ({ receive }) => receive(bytes, address);
+      this.#transmit(director, 'peer-sync', segment, (socket) => socket.address === to, deliver);
+    };
+    queueMicrotask(onOpen);
+    return { send, close: open({ protocol: 'peer-sync', segment, address, receive: onDatagram }) };
+  }
+
+  /** A gratuitous ARP moves the VIP's traffic. The kernel of another director answers a probe for its address. */
+  #sendArp(sender, segment, frame) {
+    const target = frame.subarray(38, 42).join('.');
+    if (parseArpSender(frame).address === target) {
+      const neighbour = segment === 'eth1' ? 'router' : 'realservers';
+      if (this.passes(sender.name, neighbour, segment)) this.arp.set(target, sender);
+      return;
+    }
+    for (const owner of this.directors) {
+      if (!owner.holds(target) || !this.passes(sender.name, owner.name, segment)) continue;
+      const deliver = ({ receive }) => receive({ interface: segment, address: target, mac: owner.macText });
+      this.#transmit(owner, 'arp', segment, (socket) => socket.director === sender, deliver);
+    }
+  }
+
+  async #connect(director, process, from, to) {
+    const server = [...this.#sockets].find(({ protocol, address }) => protocol === 'tcp' && address === to);
+    const isOpen = () => this.connects(director.name, server.director.name, toSegment(to), 'peer-sync');
+    if (server === undefined || !isOpen()) {
+      await new Promise((resolve) => process.after(CONNECT_TIMEOUT_MS, resolve));
+      throw new Error(`cannot connect to ${to}`);
+    }
+    const [own, other] = createStreams(this.#time, [process, server.process], isOpen);
+    server.process.afterInput(() => server.receive(other, from));
+    return own;
+  }
+}
+
+function createListener(open, receive) {
+  let close = () => {};
+  return {
+    problem: null,
+    isListening: false,
+    bind(address) {
+      if (this.isListening === (address !== undefined)) return;
+      this.isListening = address !== undefined;
+      if (this.isListening) close = open({ protocol: 'tcp', address, receive });
+      else close();
+    },
+  };
+}
+
+/** Returns the two ends of a reliable connection. Its data waits, in order, while `isOpen` returns false. */
+export function createStreams(time, processes, isOpen = () => true) {
+  const ends = processes.map((process, index) => {
+    const pending = [];
+    const flush = () => {
+      if (!isOpen()) return time.after(RETRANSMIT_MS, flush);
+      const other = ends[1 - index];
+      for (const data of pending.splice(0))
+        processes[1 - index].deliver(() => (data ? other.push(data) : other.destroy()));
+    };
+    const send = (data) => pending.push(data) === 1 && time.after(0, flush);
+    const finish = (done) => {
+      send(null);
+      done();
+    };
+    process.onExit(() => send(null));
+    return new Duplex({
+      read() {},
+      write(data, _encoding, done) {
+        send(data);
+        done();
+      },
+      final: finish,
+      destroy: (_error, done) => finish(done),
+    });
+  });
+  return ends;
+}

@@ -1,0 +1,129 @@
+/** Sends the requests of lvsctl's commands to the agents, and remembers what they have confirmed. */
+import { HttpError } from '../../src/agent/runtime/http-error.ts';
+import type { Cluster } from './cluster.ts';
+import { loadConfig, VIP } from './topology.ts';
+
+const RETRY_MS = 1_000;
+const OWNER = 'ops';
+
+/** For each kind of order: the requests that give and end it, and whether the agent has saved it. */
+const ORDERS = {
+  drain: {
+    toRequest: (realserver, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [realserver] }],
+    isSaved: (state) => state.overridesWriteError === null,
+  },
+  block: {
+    toRequest: (network, isEnd) => [isEnd ? '/v1/unblock' : '/v1/block', { networks: [network] }],
+    isSaved: (state) => state.blocks.writeError === null,
+  },
+  withdrawal: {
+    toRequest: (_name, isEnd) => [isEnd ? '/v1/announce' : '/v1/withdraw', { force: true }],
+    isSaved: (state) => state.bgp.withdrawal?.writeError === null,
+  },
+  hold: {
+    toRequest: (_name, isEnd) => [isEnd ? '/v1/release' : '/v1/hold', { forMs: 86_400_000 }],
+    isSaved: (state) => !state.alarms.join().includes('holds.json'),
+  },
+};
+
+export class Operator {
+  /**
+   * The orders that have not ended on all directors, each as `{kind, subject, confirmed, isEnding}`. `confirmed` has the
+   * directors that have saved it.
+   */
+  readonly orders = new Set();
+  /** When a request last changed something. */
+  changedMs = -Infinity;
+  readonly #cluster: Cluster;
+  #vrid = 51;
+  readonly #installed = new Map();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** @returns a function that ends the order. It tries again until every director has answered. */
+  order(kind, subject, directors) {
+    if (this.hasOrder(kind, subject)) return () => {};
+    const { toRequest, isSaved } = ORDERS[kind];
+    const order = { kind, subject, confirmed: new Set(), isEnding: false };
+    const isShared = kind === 'drain' || kind === 'block';
+    this.orders.add(order);
+    for (const director of directors)
+      void this.#ask(director, ...toRequest(subject, false)).then((isDone) => {
+        if (isDone && isSaved(director.supervisor.state())) order.confirmed.add(director);
+      });
+    return async () => {
+      order.isEnding = true;
+      const end = async (director) => {
+        while (director.isDiskFull || !(await this.#ask(director, ...toRequest(subject, true)))) await this.#wait();
+      };
+      await Promise.all((isShared ? this.#cluster.directors : directors).map(end));
+      this.orders.delete(order);
+    };
+  }
+
+  hasOrder(kind, subject) {
+    return this.orders.values().some((order) => order.kind === kind && order.subject === subject);
+  }
+
+  handOver() {
+    for (const director of this.#cluster.directors)
+      if (director.holds(VIP)) void this.#ask(director, '/v1/yield', { instance: 'public' });
+  }
+
+  /**
+   * Begins an `apply`, which is interrupted after `count` directors.
+   * @returns a function that runs it again until all directors have the configuration
+   */
+  apply(changesVrid, count) {
+    const cluster = this.#cluster;
+    if (changesVrid) this.#vrid++;
+    const [stored, vrid] = [loadConfig(cluster.settings, cluster.stored.generation + 1, this.#vrid), this.#vrid];
+    cluster.stored = stored;
+    const listOutdated = () =>
+      cluster.directors
+        .filter((director) => this.#installed.get(director)?.stored !== stored)
+        .toSorted((one, other) => one.holds(VIP) - other.holds(VIP));
+    const installOn = async (directors) => {
+      for (const director of directors) if (cluster.stored === stored) await this.#install(director, stored, vrid);
+    };
+    void installOn(listOutdated().slice(0, count));
+    return async () => {
+      while (cluster.stored === stored && listOutdated().length > 0) await installOn(listOutdated()).then(this.#wait);
+      for (const director of cluster.directors)
+        while (cluster.stored === stored && !(await this.#ask(director, '/v1/release', { owner: 'lvsctl apply' })))
+          await this.#wait();
+    };
+  }
+
+  /** A BACKUP cannot hear the MASTER while their VRIDs differ, so `apply` holds it. */
+  async #install(director, stored, vrid) {
+    const { directors, settings } = this.#cluster;
+    const hasOtherVrid = (own) => (this.#installed.get(own)?.vrid ?? 51) !== vrid;
+    const hold = { instance: 'public', owner: 'lvsctl apply', whileServed: [VIP], comes: true };
+    const needsHold = settings.kind !== 'bgp' && !director.holds(VIP) && directors.some(hasOtherVrid);
+    if (needsHold && !(await this.#ask(director, '/v1/hold', hold))) return;
+    if (await this.#ask(director, '/v1/config', { ...stored, self: director.name }, 'PUT'))
+      this.#installed.set(director, { stored, vrid });
+  }
+
+  readonly #wait = () => this.#cluster.time.sleep(RETRY_MS);
+
+  /** @returns whether the agent has confirmed the request */
+  async #ask(director, path, body, method = 'POST') {
+    if (!director.answers) return false;
+    const reply = director.request(path, method === 'POST' ? { owner: OWNER, ...body } : body, method).then(
+      () => true,
+      (error) => {
+        if (!(error instanceof HttpError || error.code === 'ENOSPC')) throw error;
+        return false;
+      },
+    );
+    const hasDied = new Promise((resolve) => director.processes.supervisor.onExit(() => resolve(false)));
+    const isDone = await Promise.race([reply, hasDied]);
+    if (isDone) this.changedMs = this.#cluster.time.nowMs;
+    if (isDone) this.#cluster.log(`operator: ${path} on ${director.name}`);
+    return isDone;
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
+ * agent for its opinion.
+ */
+import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
+import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
+import type { Operator } from './operator.ts';
+
+/** The time bounds, with the formulas of the manual. */
+export function computeBounds({ instances, services }) {
+  const masterDownMs = 4 * (instances[0]?.advertIntervalMs ?? 0);
+  const { intervalMs, timeoutMs, retries, retryDelayMs } = services[0].realservers[0].checks[0].timing;
+  const detectionMs = intervalMs + (1 + retries) * timeoutMs + retries * retryDelayMs;
+  return {
+    agreeMs: 3_000 + 2 * masterDownMs,
+    knowMs: detectionMs + 3_000,
+    settleMs: Math.max(2 * detectionMs + 10_000, 10_000 + ARP_TIMEOUT_MS) + 2 * masterDownMs,
+  };
+}
+
+export class Promises {
+  readonly bounds;
+  /** The first promise that was broken, as `{promise, text, atMs}`. */
+  broken;
+  readonly #cluster: Cluster;
+  readonly #operator: Operator;
+  /** When a fault of any kind last began or ended, and when one did that may move a role or a route. */
+  #changedMs = 0;
+  #excusedMs = 0;
+  #lastInnocent;
+  /** Since when each condition has been true, by name. */
+  #sinceMs = new Map();
+  #nextSinceMs = new Map();
+  readonly #claimers = new Map();
+
+  constructor(cluster: Cluster, operator: Operator) {
+    this.#cluster = cluster;
+    this.#operator = operator;
+    this.bounds = computeBounds(cluster.stored.config);
+  }
+
+  /** @param innocent - `{promise, text}` for a change that must move nothing */
+  recordChange(innocent?) {
+    const { nowMs } = this.#cluster.time;
+    if (innocent === undefined || this.#mayMove()) this.#excusedMs = nowMs;
+    this.#lastInnocent = innocent;
+    this.#changedMs = nowMs;
+  }
+
+  get quietMs() {
+    const { time, listedMs } = this.#cluster;
+    return time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs, listedMs);
+  }
+
+  check() {
+    const cluster = this.#cluster;
+    if (
+      cluster.directors.some((own) => own.kernel !== undefined && Object.keys(own.processes).length === 1) &&
+      this.#mayMove()
+    )
+      this.recordChange();
+    for (const vip of cluster.vips.keys()) {
+      if (cluster.settings.kind !== 'bgp') this.#checkOneMaster(vip);
+      if (cluster.settings.hasClients) this.#checkServed(vip);
+      this.#checkMoves(vip);
+    }
+    for (const order of this.#operator.orders) if (!order.isEnding) this.#checkOrder(order);
+    [this.#sinceMs, this.#nextSinceMs] = [this.#nextSinceMs, new Map()];
+  }
+
+  #checkOneMaster(vip) {
+    const { directors } = this.#cluster;
+    const masters = directors.filter((own) => own.holds(vip));
+    for (const [index, one] of masters.entries())
+      for (const other of masters.slice(index + 1))
+        if (this.#exchange(one, other))
+          this.#limit(this.bounds.agreeMs, 1, `${one.name} and ${other.name} are both MASTER of ${vip}`);
+    const isFree = (own) => own.isRunning && !this.#operator.hasOrder('hold', own.name);
+    if (masters.length === 0 && directors.some(isFree)) this.#limit(this.bounds.settleMs, 1, `${vip} has no MASTER`);
+  }
+
+  /** Without peer sync, a director cannot tell its own failure from one that all directors see. */
+  #checkServed(vip) {
+    const cluster = this.#cluster;
+    if (cluster.isServed(vip)) return;
+    const claimers = cluster.directors.filter((own) => cluster.claims(own, vip));
+    const unable = claimers.filter((own) => cluster.reachesClients(own) && !this.#canServe(own, vip));
+    const isFree = ({ name }) => !['hold', 'withdrawal'].some((kind) => this.#operator.hasOrder(kind, name));
+    const able = cluster.directors.find(
+      (own) =>
+        own.isRunning && this.#canServe(own, vip) && isFree(own) && unable.every((other) => this.#exchange(own, other)),
+    );
+    const isFrozen = claimers.some((own) => !own.isRunning);
+    const quietMs = cluster.time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs);
+    if (able !== undefined && !isFrozen)
+      this.#limit(this.bounds.settleMs, 2, `${vip} is not served, although ${able.name} could serve it`, quietMs);
+  }
+
+  #checkMoves(vip) {
+    const cluster = this.#cluster;
+    const { knowMs } = this.bounds;
+    const claimers = cluster.directors.filter((own) => cluster.claims(own, vip));
+    const before = this.#claimers.get(vip) ?? [];
+    this.#claimers.set(vip, claimers);
+    const isAble = (own) => own.isRunning && this.#canServe(own, vip) && cluster.forwards(own, vip);
+    const able = cluster.directors.filter((own) => isAble(own) && this.#lasts(`${own.name} is able ${vip}`) > knowMs);
+    const unable = cluster.directors.filter((own) => this.#knowsFailure(own, vip));
+    const [gone, added] = [
+      before.filter((own) => !claimers.includes(own)),
+      claimers.filter((own) => !before.includes(own)),
+    ];
+    if (gone.length + added.length === 0) return;
+    const isBgp = cluster.settings.kind === 'bgp';
+    const victim = (isBgp ? before.filter((own) => claimers.includes(own)) : gone).find((own) => able.includes(own));
+    const takers = isBgp ? added.filter((own) => this.#exchange(own, victim ?? own)) : claimers;
+    if (victim !== undefined && takers.length > 0 && takers.every((own) => unable.includes(own)))
+      this.#break(3, `${takers[0].name} cannot serve ${vip}, but takes it from ${victim.name}`);
+    if (this.#mayMove()) return;
+    const names = (list) => list.map(({ name }) => name).join(' and ') || 'no director';
+    const move = `${vip} moves from ${names(before)} to ${names(claimers)}`;
+    const cause = this.quietMs < this.bounds.settleMs ? this.#lastInnocent : undefined;
+    this.#break(
+      cause?.promise ?? 6,
+      `${move} ${cause === undefined ? 'long after the last fault' : `after: ${cause.text}`}`,
+    );
+  }
+
+  #mayMove() {
+    const { time, listedMs, network, settings } = this.#cluster;
+    // Without clients, only a takeover can show which side of a lasting cut they would reach.
+    if (network.disturbances.size > 0 || (network.cuts.size > 0 && !settings.hasClients)) return true;
+    return time.nowMs - Math.max(this.#excusedMs, this.#operator.changedMs, listedMs) <= this.bounds.settleMs;
+  }
+
+  /** Whether the director cannot serve, and its checks have had the time to notice. */
+  #knowsFailure(own, vip) {
+    const cluster = this.#cluster;
+    if (!own.isRunning) return false;
+    const isEmpty = cluster.vips.get(vip).some(({ port }) => cluster.listWeighted(own, vip, port).length === 0);
+    const emptyMs = isEmpty ? this.#lasts(`${own.name} has no weights ${vip}`) : 0;
+    const failingMs = this.#reachesRealservers(own, vip) ? 0 : this.#lasts(`${own.name} fails ${vip}`);
+    return emptyMs > 3_000 || failingMs > this.bounds.knowMs;
+  }
+
+  #checkOrder({ kind, subject, confirmed }) {
+    const cluster = this.#cluster;
+    const [vip] = cluster.vips.keys();
+    const isObeyed = {
+      drain: (own) => !cluster.listWeighted(own, vip, 80).includes(subject),
+      block: (own) => own.kernel.firewall.blocked.some((network) => network.startsWith(subject)),
+      withdrawal: (own) => !cluster.claims(own, vip) && !cluster.listNextHops(vip).includes(own),
+    }[kind];
+    for (const own of cluster.directors) {
+      if (isObeyed === undefined || !own.isRunning || isObeyed(own)) continue;
+      const text = `${own.name} ignores the confirmed ${kind} of ${subject}`;
+      if (confirmed.has(own)) this.#break(5, text);
+      else if (kind !== 'withdrawal' && confirmed.values().some((other) => this.#exchange(own, other)))
+        this.#limit(this.bounds.agreeMs + 5_000, 5, text);
+    }
+  }
+
+  #canServe(own, vip) {
+    return this.#cluster.reachesClients(own) && this.#reachesRealservers(own, vip);
+  }
+
+  #reachesRealservers(own, vip) {
+    const isUsable = (name) => this.#cluster.works(own, name) && !this.#operator.hasOrder('drain', name);
+    return this.#cluster.vips.get(vip).every(({ realservers }) => realservers.some(isUsable));
+  }
+
+  #exchange(one, other) {
+    const hasSameTime = Math.abs(one.clockErrorMs - other.clockErrorMs) < MAX_PEER_CLOCK_SKEW_MS;
+    const isConnected = this.#cluster.network.connects(one.name, other.name, 'eth1', 'peer-sync');
+    return one.isRunning && other.isRunning && hasSameTime && isConnected;
+  }
+
+  /** Returns for how long this has been called at every tick with the same name. */
+  #lasts(name) {
+    const { nowMs } = this.#cluster.time;
+    const sinceMs = this.#sinceMs.get(name) ?? nowMs;
+    this.#nextSinceMs.set(name, sinceMs);
+    return nowMs - sinceMs;
+  }
+
+  /** A time bound starts again with each fault. */
+  #limit(boundMs, promise, text, quietMs = this.quietMs) {
+    if (Math.min(this.#lasts(text), quietMs) > boundMs)
+      this.#break(promise, `${text}, for more than ${boundMs / 1_000} s`);
+  }
+
+  #break(promise, text) {
+    this.broken ??= { promise, text, atMs: this.#cluster.time.nowMs };
+  }
+}

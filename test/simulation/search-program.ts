@@ -1,0 +1,41 @@
+/**
+ * `npm run simulate -- SEED [EPISODES] [--log] [--all]` plays the random stories of the seeds from SEED on, and prints
+ * the first one that breaks a promise, shrunk. `--log` adds what the agents have logged, and `--all` prints all
+ * such stories without shrinking them.
+ */
+import { parseArgs } from 'node:util';
+import fc from 'fast-check';
+import { anyStory, playStory } from './story.ts';
+
+const options = { log: { type: 'boolean' }, all: { type: 'boolean' } } as const;
+const { values, positionals } = parseArgs({ options, allowPositionals: true, strict: false });
+const [first, count = 1] = positionals.map(Number);
+if (![first, count].every(Number.isSafeInteger) || Object.keys(values).some((name) => !(name in options))) {
+  console.error('usage: npm run simulate -- SEED [EPISODES] [--log] [--all]');
+  process.exit(5);
+}
+
+/** Returns the shortest story that fast-check finds for the same promise, or undefined if this one breaks none. */
+async function search(seed) {
+  let promise: number | undefined;
+  const property = fc.asyncProperty(anyStory, async (story) => {
+    const { broken } = await playStory(story);
+    promise ??= broken?.promise;
+    return broken === undefined || broken.promise !== promise;
+  });
+  return (await fc.check(property, { seed, numRuns: 1, unbiased: true, endOnFailure: values.all })).counterexample?.[0];
+}
+
+let [seed, failures] = [first, 0];
+process.on('uncaughtExceptionMonitor', () => console.log(`seed ${seed} has crashed a program`));
+for (; seed < first + count && (failures === 0 || values.all); seed++) {
+  const story = await search(seed);
+  if (story === undefined) continue;
+  failures++;
+  const { cluster, text } = await playStory(story);
+  console.log(
+    [...(values.log ? cluster.lines : []), text, `To replay it: npm run simulate -- ${seed} --log\n`].join('\n'),
+  );
+}
+console.log(`${seed - first} episodes, ${failures} failed`);
+process.exitCode = failures === 0 ? 0 : 1;

@@ -1,0 +1,16 @@
+/** Searches random stories for a broken promise. It uses processes of their own, which run the source twice as fast. */
+import { availableParallelism } from 'node:os';
+import { execa } from 'execa';
+import { expect, inject, it } from 'vitest';
+
+const [EPISODES, TIMEOUT_MS] = inject('soak') ? [20_000, 4 * 3_600_000] : [100, 180_000];
+const PROGRAM = new URL('search-program.ts', import.meta.url).pathname;
+
+it(`keeps the promises in ${EPISODES} episodes`, { timeout: TIMEOUT_MS }, async () => {
+  const count = Math.ceil(EPISODES / availableParallelism());
+  const searches = Array.from({ length: availableParallelism() }, (_, index) => {
+    const args = ['--max-semi-space-size=32', PROGRAM, String(inject('simulationSeed') + index * count), String(count)];
+    return execa(process.execPath, args, { all: true, reject: false, timeout: TIMEOUT_MS });
+  });
+  for (const { all } of await Promise.all(searches)) expect(all).toBe(`${count} episodes, 0 failed`);
+});

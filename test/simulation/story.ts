@@ -1,0 +1,94 @@
+/** A story is a cluster and a list of faults. Playing it gives the same result every time. */
+import fc from 'fast-check';
+import { Cluster } from './cluster.ts';
+import { anyFault, FAULTS } from './faults.ts';
+import { Operator } from './operator.ts';
+import { Promises } from './promises.ts';
+
+/** The cluster has elected its MASTER by this time, which is second 0 of the story. */
+const START_S = 10;
+/** How long a cluster is watched after it should have settled. */
+const WATCH_MS = 5_000;
+const STEP_S = 1;
+
+/** True in one of `count` cases, and shrinks to false. */
+const oneIn = (count) => fc.integer({ min: 1, max: count }).map((value) => value === count);
+
+const anySettings = fc.record({
+  kind: fc.constantFrom('vrrp', 'bgp', 'sync-group', 'vrrp', 'bgp', 'two-instances'),
+  directors: fc.constantFrom(2, 2, 2, 2, 3, 3, 4),
+  preempts: oneIn(2),
+  failsOpen: oneIn(2).map((isOff) => !isOff),
+  withdraws: oneIn(3),
+  usesMulticast: oneIn(4),
+  hasFastChecks: oneIn(3).map((isDefault) => !isDefault),
+  hasClients: oneIn(6).map((isIdle) => !isIdle),
+  hasLargeTable: oneIn(10),
+});
+
+export const anyStory = fc.record({
+  settings: anySettings,
+  faults: fc.array(anyFault, { minLength: 1, maxLength: 6, size: 'max' }),
+  seed: fc.noShrink(fc.nat()),
+});
+
+export async function startCluster(settings, seed = 1) {
+  const cluster = new Cluster(settings, seed);
+  const { listingMs } = cluster;
+  cluster.listingMs = 0;
+  for (const director of cluster.directors) cluster.boot(director);
+  await cluster.run(START_S);
+  cluster.listingMs = listingMs;
+  return cluster;
+}
+
+/** @returns the cluster, the broken promise if there is one, and the story as text */
+export async function playStory({ settings, faults, seed = 1 }, observe = (_cluster) => {}) {
+  const cluster = await startCluster(settings, seed);
+  const operator = new Operator(cluster);
+  const promises = new Promises(cluster, operator);
+  const stage = { cluster, operator, promises, unfinished: faults.length };
+  const lines = faults.toSorted((one, other) => one.atS - other.atS).map((fault) => schedule(stage, fault));
+  cluster.onTick = () => {
+    promises.check();
+    observe(cluster);
+  };
+  const isOver = () => stage.unfinished === 0 && promises.quietMs > promises.bounds.settleMs + WATCH_MS;
+  while (promises.broken === undefined && !isOver()) {
+    if (cluster.time.nowMs > 1_000_000) throw new Error('the story does not end');
+    await cluster.run(STEP_S);
+  }
+  const { broken } = promises;
+  const ending = broken ? [`${broken.atMs / 1_000} s: promise ${broken.promise} is broken: ${broken.text}`] : [];
+  return { cluster, broken, text: [describeSettings(cluster.settings), ...lines, ...ending].join('\n') };
+}
+
+function schedule(stage, fault) {
+  const { cluster, operator, promises } = stage;
+  const { describe, begin, maxS = Infinity, isHarmless, isShared } = FAULTS[fault.type];
+  const own = cluster.directors[((fault.director ?? 1) - 1) % cluster.directors.length];
+  const given = { ...fault, cluster, operator, promises, own };
+  const [text, forS] = [describe(given), Math.min(fault.forS, maxS)];
+  const innocent = isHarmless || isShared ? { promise: isShared ? 4 : 5, text } : undefined;
+  const record = (word) => {
+    cluster.log(`${word}: ${text}`);
+    // Beside a fault of one director, a shared one can decide which of them is better.
+    const isAlone = isHarmless || (!cluster.settings.withdraws && !stage.hasLocalFault);
+    promises.recordChange(isAlone ? innocent : undefined);
+    if (innocent === undefined) stage.hasLocalFault = true;
+  };
+  cluster.time.after(fault.atS * 1_000, async () => {
+    record('BEGINS');
+    const end = begin(given);
+    await cluster.time.sleep(forS * 1_000);
+    record('ENDS');
+    await end();
+    stage.unfinished--;
+  });
+  return `${START_S + fault.atS} s to ${START_S + fault.atS + forS} s: ${text}`;
+}
+
+function describeSettings({ kind, directors, ...flags }) {
+  const set = Object.keys(flags).filter((name) => flags[name]);
+  return `${directors} directors, ${kind} (${set.join(', ')})`;
+}

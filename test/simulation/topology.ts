@@ -1,0 +1,68 @@
+/** Writes the topology of a simulated cluster, and reads it with the real loader. */
+import { storedConfig } from '../agent/stored-config-fixture.ts';
+
+export const DEFAULT_SETTINGS = {
+  /** `vrrp`, `two-instances`, `sync-group` or `bgp`. */
+  kind: 'vrrp',
+  directors: 2,
+  preempts: false,
+  failsOpen: true,
+  /** `on_quorum_loss: withdraw` */
+  withdraws: false,
+  usesMulticast: false,
+  hasFastChecks: false,
+  hasClients: true,
+  /** Whether a resync takes more than a minute. */
+  hasLargeTable: false,
+};
+
+export const REALSERVERS = { web1: '10.9.1.21', web2: '10.9.1.22', web3: '10.9.1.23', api1: '10.9.1.24' };
+export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
+
+const loaded = new Map();
+
+/** Generation 1 has VRID 51. Each later one has another weight for web1, and the given VRID. */
+export function loadConfig(settings, generation = 1, vrid = 51) {
+  const text = JSON.stringify(buildTopology(settings, generation, vrid));
+  if (!loaded.has(text)) loaded.set(text, storedConfig(text, { generation, hash: `hash-${generation}` }));
+  return loaded.get(text);
+}
+
+function buildTopology(settings, generation, vrid) {
+  const { kind, directors, failsOpen, hasFastChecks } = settings;
+  const numbers = Array.from({ length: directors }, (_, index) => index + 1);
+  const [isNat, vip] = [kind === 'sync-group', kind === 'bgp' ? ROUTED_VIP : VIP];
+  const service = { mode: isNat ? 'nat' : 'dr', checks: [{ tcp: 80 }], ...(!failsOpen && { fail_open: false }) };
+  const realservers = Object.entries(REALSERVERS).map(([name, rip]) => [
+    name,
+    { rip, weight: name === 'web1' ? generation : 1, ...(isNat && { gateway: GATEWAY }) },
+  ]);
+  return {
+    cluster: 'test',
+    directors: Object.fromEntries(
+      numbers.map((n) => [`lb${n}`, { dip: { eth1: `10.9.0.${n}`, eth2: `10.9.1.${n}` } }]),
+    ),
+    realservers: Object.fromEntries(realservers),
+    ...(hasFastChecks && { check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms' } }),
+    services: {
+      web: { ...service, listen: `${vip}:80`, realservers: ['web1', 'web2', 'web3'] },
+      api: { ...service, listen: `${kind === 'two-instances' ? SECOND_VIP : vip}:81`, realservers: ['api1'] },
+    },
+    ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers, vrid)),
+  };
+}
+
+function buildVrrp({ kind, preempts, usesMulticast }, numbers, vrid) {
+  const prefer = numbers.map((number) => `lb${number}`);
+  const shared = { prefer, preempt: preempts, ...(usesMulticast && { transport: 'multicast' }) };
+  const vrrp = { public: { ...shared, vrid, vips: [VIP] } };
+  if (kind === 'two-instances') vrrp.second = { ...shared, vrid: 50, vips: [SECOND_VIP], prefer: prefer.toReversed() };
+  if (kind !== 'sync-group') return { vrrp };
+  vrrp.gateway = { ...shared, vrid: 50, interface: 'eth2', vips: [GATEWAY] };
+  return { vrrp, sync_groups: { both: ['public', 'gateway'] } };
+}
+
+function buildBgp({ withdraws }) {
+  const announce = { public: { vips: [ROUTED_VIP], ...(withdraws && { on_quorum_loss: 'withdraw' }) } };
+  return { bgp: { asn: 64_513, peers: { router: { address: '10.9.0.254', asn: 64_512 } }, announce } };
+}
