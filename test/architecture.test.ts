@@ -279,8 +279,7 @@ describe('architecture', () => {
 
   it.each(RULES)('keeps %s free of I/O, and apart from the other rules', (rule) => {
     const loaded = listLoaded([rule]);
-    // Only the reclaims do not depend on whether this director can serve.
-    expect(loaded.includes(`src/${DECISIONS}/obstacles.ts`)).toBe(!rule.endsWith('/reclaims.ts'));
+    expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
     expect(loaded.filter((name) => name.startsWith('node:') || RULES.includes(name))).toEqual([rule]);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
     // A callback, a wait or a variable of the module could hide an effect.

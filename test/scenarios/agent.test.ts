@@ -309,6 +309,9 @@ describe('the link to the VRRP process', () => {
   it('sends `ready` once IPVS is programmed and every check has run, and again to a new process', async () => {
     const vrrp = await agent.startVrrp();
     const { servers } = await startServing();
+    await eventually(() => vrrp.connections).toBe(1);
+    vrrp.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances: [report('BACKUP')] });
+    await eventually(() => vrrp.received.some(({ type }) => type === 'restraints')).toBe(true);
     await eventually(() => vrrp.received.some(({ type }) => type === 'ready')).toBe(true);
     expect(servers.every(({ requests }) => requests > 0)).toBe(true);
     await vrrp.close();

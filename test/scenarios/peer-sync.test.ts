@@ -91,9 +91,13 @@ describe('two agents', () => {
       servers.push(...own);
     }
     const yields = ({ vrrp }: AgentFixture) => vrrp?.received.filter(({ type }) => type === 'yield').length;
-    const instances = [instanceReport({ state: 'MASTER' })];
-    const report = () => lb1.vrrp?.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances });
-    const reporting = setInterval(report, 100);
+    const report = ({ vrrp }: AgentFixture, state) =>
+      vrrp?.send({
+        type: 'report',
+        latenessMs: { last: 0, worst: 0 },
+        instances: [instanceReport({ state, lastAdvert: { source: '127.0.0.1', priority: 110, at: Date.now() } })],
+      });
+    const reporting = setInterval(() => [report(lb1, 'MASTER'), report(lb2, 'BACKUP')], 100);
     try {
       const [first, second, ...others] = servers;
       for (const agent of [lb1, lb2]) await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');

@@ -5,6 +5,7 @@ import {
   LEASE_INTERFACE,
   toBirdProtocol,
 } from '../../src/model/config/bgp.ts';
+import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
 import { Director } from './director.ts';
 import { Network, toSegment } from './network.ts';
 import { DEFAULT_SETTINGS, GATEWAY, loadConfig, REALSERVERS } from './topology.ts';
@@ -93,6 +94,13 @@ export class Cluster {
 
   reachesClients({ kernel, name }) {
     return kernel !== undefined && this.network.connects(name, 'router', 'eth1');
+  }
+
+  /** Whether two directors accept each other's peer sync messages. */
+  exchanges(one, other) {
+    const hasSameTime = Math.abs(one.clockErrorMs - other.clockErrorMs) < MAX_PEER_CLOCK_SKEW_MS;
+    const isConnected = this.network.connects(one.name, other.name, 'eth1', 'peer-sync');
+    return one.isRunning && other.isRunning && hasSameTime && isConnected;
   }
 
   works({ name }, realserver) {

@@ -69,7 +69,7 @@ export const FAULTS = {
     },
   },
   restart: {
-    weight: 2,
+    weight: 3,
     fields: { director },
     maxS: 2,
     isHarmless: true,
@@ -186,8 +186,8 @@ export const FAULTS = {
     },
   },
   apply: {
-    weight: 3,
-    fields: { changesVrid: fc.boolean(), count: fc.integer({ min: 1, max: 3 }) },
+    weight: 4,
+    fields: { changesVrid: fc.constantFrom(false, true, true), count: fc.constantFrom(1, 1, 1, 2, 3) },
     describe: ({ changesVrid, count }) =>
       `only ${count} of the directors have a new ${changesVrid ? 'VRID' : 'weight'}`,
     begin: ({ operator, changesVrid, count }) => operator.apply(changesVrid, count),
@@ -197,14 +197,20 @@ export const FAULTS = {
 /** Short faults end before the agents have reacted, and long ones outlast the time bounds of the promises. */
 const seconds = fc.oneof(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 80 }));
 
-export const anyFault = fc.oneof(
-  ...Object.entries(FAULTS).map(([type, { weight = 1, fields }]) => ({
-    weight,
-    arbitrary: fc.record({
-      type: fc.constant(type),
-      atS: fc.nat(60).map((halves) => halves / 2),
-      forS: seconds,
-      ...fields,
-    }),
-  })),
+function anyOf(entries) {
+  const toRecord = (type, fields) =>
+    fc.record({ type: fc.constant(type), atS: fc.nat(60).map((halves) => halves / 2), forS: seconds, ...fields });
+  const fault = fc.oneof(
+    ...entries.map(([type, { weight = 1, fields }]) => ({ weight, arbitrary: toRecord(type, fields) })),
+  );
+  return fc.array(fault, { minLength: 1, maxLength: 6, size: 'max' });
+}
+
+/** Most faults excuse a move, so some stories have none of those. */
+export const anyFaults = fc.oneof(
+  { weight: 6, arbitrary: anyOf(Object.entries(FAULTS)) },
+  {
+    weight: 1,
+    arbitrary: anyOf(Object.entries(FAULTS).filter(([, { isHarmless, isShared }]) => isHarmless || isShared)),
+  },
 );

@@ -32,14 +32,19 @@ export class Operator {
    * directors that have saved it.
    */
   readonly orders = new Set();
-  /** When a request last changed something. */
-  changedMs = -Infinity;
   readonly #cluster: Cluster;
+  #changedMs = -Infinity;
+  #unanswered = 0;
   #vrid = 51;
   readonly #installed = new Map();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+  }
+
+  /** When a request last changed something, or may have. */
+  get changedMs() {
+    return this.#unanswered > 0 ? this.#cluster.time.nowMs : this.#changedMs;
   }
 
   /** @returns a function that ends the order. It tries again until every director has answered. */
@@ -67,9 +72,13 @@ export class Operator {
     return this.orders.values().some((order) => order.kind === kind && order.subject === subject);
   }
 
+  /** `lvsctl failover` tests the target first. That is left out where the agents can compare themselves. */
   handOver() {
-    for (const director of this.#cluster.directors)
-      if (director.holds(VIP)) void this.#ask(director, '/v1/yield', { instance: 'public' });
+    const cluster = this.#cluster;
+    for (const master of cluster.directors.filter((own) => own.holds(VIP))) {
+      const isSafe = (own) => own === master || cluster.exchanges(own, master) || cluster.forwards(own, VIP);
+      if (cluster.directors.every(isSafe)) void this.#ask(master, '/v1/yield', { instance: 'public' });
+    }
   }
 
   /**
@@ -99,10 +108,11 @@ export class Operator {
 
   /** A BACKUP cannot hear the MASTER while their VRIDs differ, so `apply` holds it. */
   async #install(director, stored, vrid) {
-    const { directors, settings } = this.#cluster;
+    const { directors } = this.#cluster;
     const hasOtherVrid = (own) => (this.#installed.get(own)?.vrid ?? 51) !== vrid;
     const hold = { instance: 'public', owner: 'lvsctl apply', whileServed: [VIP], comes: true };
-    const needsHold = settings.kind !== 'bgp' && !director.holds(VIP) && directors.some(hasOtherVrid);
+    const isServed = directors.some((own) => own.holds(VIP));
+    const needsHold = isServed && !director.holds(VIP) && directors.some(hasOtherVrid);
     if (needsHold && !(await this.#ask(director, '/v1/hold', hold))) return;
     if (await this.#ask(director, '/v1/config', { ...stored, self: director.name }, 'PUT'))
       this.#installed.set(director, { stored, vrid });
@@ -121,8 +131,10 @@ export class Operator {
       },
     );
     const hasDied = new Promise((resolve) => director.processes.supervisor.onExit(() => resolve(false)));
+    this.#unanswered++;
     const isDone = await Promise.race([reply, hasDied]);
-    if (isDone) this.changedMs = this.#cluster.time.nowMs;
+    this.#unanswered--;
+    if (isDone) this.#changedMs = this.#cluster.time.nowMs;
     if (isDone) this.#cluster.log(`operator: ${path} on ${director.name}`);
     return isDone;
   }

@@ -37,6 +37,20 @@ it.each([3, 30])('keeps a director BACKUP that boots slowly with the old VRID af
   expect(holders).toEqual(['', 'lb2']);
 });
 
+it.each([2, 3])(
+  'ends the hold of an apply when the MASTER dies and the agent of one of %i restarts',
+  async (directors) => {
+    const off = (director, atS) => ({ type: 'power', director, atS, forS: 90, isSlow: false });
+    const restart = { type: 'restart', director: 2, atS: directors === 2 ? 11 : 4, forS: 1 };
+    const third = directors === 3 ? [off(3, 2)] : [];
+    const { moves } = await play({ directors }, NEW_VRID, ...third, off(1, 10), restart);
+    expect(moves).toEqual([
+      [10, ''],
+      [expect.toSatisfy((second) => second < 33), 'lb2'],
+    ]);
+  },
+);
+
 it.each(VRRP_KINDS.flatMap((settings) => [6, 25].map((forS) => [forS, settings])))(
   'leaves the role where it is when the MASTER returns after %i s, with %j',
   async (forS, settings) => {
@@ -89,4 +103,44 @@ it.each([false, true])('moves a sync group whose MASTER has lost only the client
 it.each([false, true])('replaces a MASTER that sends but receives nothing (preempt: %s)', async (preempts) => {
   const { unservedS } = await play({ preempts }, cut(1, 0, 80, 'eth1', 'in'));
   expect(unservedS.filter((second) => second > 25 && second < 50)).toEqual([]);
+});
+
+it('takes the clients back after a hand-over whose successor it has never heard', async () => {
+  const { holders, unservedS } = await play({}, cut(1, 0, 60, 'VRRP packets', 'in'), {
+    type: 'handOver',
+    atS: 5,
+    forS: 1,
+  });
+  expect([holders.length, holders[0], unservedS]).toEqual([2, 'lb1 lb2', []]);
+});
+
+it('draws the clients from a stopped peer after a cut', async () => {
+  const { unservedS } = await play({}, cut(1, 0, 30), { type: 'stop', director: 2, atS: 10, forS: 120 });
+  expect(unservedS.filter((second) => second > 50)).toEqual([]);
+});
+
+it('replaces a MASTER that receives nothing, although an apply holds the BACKUP', async () => {
+  const { unservedS } = await play({}, NEW_VRID, cut(1, 2, 100, 'eth1', 'in'));
+  // Its `garp.refresh` draws the clients once a minute, for up to 4 s.
+  expect(unservedS.filter((second) => second > 25 && second < 100).length).toBeLessThanOrEqual(8);
+});
+
+it.each(['vrrp', 'sync-group'].flatMap((kind) => [true, false].map((preempts) => ({ kind, preempts }))))(
+  'replaces a MASTER once if it receives but cannot send, with %j',
+  async (settings) => {
+    const { moves, unservedS } = await play(settings, cut(1, 0, 100, 'eth1', 'out'));
+    const isLate = (second) => second > 44 && second < 100;
+    expect([moves.filter(([second]) => isLate(second)), unservedS.filter(isLate)]).toEqual([[], []]);
+  },
+);
+
+it('settles a contest of two MASTERs beside a third one that hears nothing', async () => {
+  const handOver = { type: 'handOver', atS: 12, forS: 1 };
+  const { holders } = await play(
+    { directors: 3, hasFastChecks: true },
+    cut(1, 0, 70, 'everything', 'in'),
+    { ...NEW_VRID, atS: 1 },
+    handOver,
+  );
+  expect(holders.slice(-3)).toEqual(['lb1 lb2 lb3', 'lb1 lb2', 'lb2']);
 });

@@ -2,7 +2,6 @@
  * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
  * agent for its opinion.
  */
-import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
 import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 
@@ -73,7 +72,7 @@ export class Promises {
     const masters = directors.filter((own) => own.holds(vip));
     for (const [index, one] of masters.entries())
       for (const other of masters.slice(index + 1))
-        if (this.#exchange(one, other))
+        if (this.#cluster.exchanges(one, other))
           this.#limit(this.bounds.agreeMs, 1, `${one.name} and ${other.name} are both MASTER of ${vip}`);
     const isFree = (own) => own.isRunning && !this.#operator.hasOrder('hold', own.name);
     if (masters.length === 0 && directors.some(isFree)) this.#limit(this.bounds.settleMs, 1, `${vip} has no MASTER`);
@@ -88,12 +87,26 @@ export class Promises {
     const isFree = ({ name }) => !['hold', 'withdrawal'].some((kind) => this.#operator.hasOrder(kind, name));
     const able = cluster.directors.find(
       (own) =>
-        own.isRunning && this.#canServe(own, vip) && isFree(own) && unable.every((other) => this.#exchange(own, other)),
+        own.isRunning &&
+        this.#canServe(own, vip) &&
+        isFree(own) &&
+        unable.every((other) => this.#cluster.exchanges(own, other)),
     );
     const isFrozen = claimers.some((own) => !own.isRunning);
     const quietMs = cluster.time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs);
-    if (able !== undefined && !isFrozen)
+    if (able !== undefined && !isFrozen && !this.#isUpToNeighbours(vip, claimers))
       this.#limit(this.bounds.settleMs, 2, `${vip} is not served, although ${able.name} could serve it`, quietMs);
+  }
+
+  /** Whether the ARP caches decide: a MASTER hears no peer, so it cannot know that they point elsewhere. */
+  #isUpToNeighbours(vip, claimers) {
+    const cluster = this.#cluster;
+    if (cluster.settings.kind === 'bgp') return false;
+    const able = claimers.filter((own) => this.#canServe(own, vip));
+    const isSplit = able.some((one) => able.some((other) => other !== one && !cluster.exchanges(one, other)));
+    const isAlone = (one) => cluster.directors.every((other) => other === one || !cluster.exchanges(one, other));
+    const usesStopped = cluster.listNextHops(vip).some((hop) => !hop.isRunning);
+    return (isSplit && cluster.settings.kind === 'sync-group') || (usesStopped && able.some(isAlone));
   }
 
   #checkMoves(vip) {
@@ -109,10 +122,12 @@ export class Promises {
       before.filter((own) => !claimers.includes(own)),
       claimers.filter((own) => !before.includes(own)),
     ];
-    if (gone.length + added.length === 0) return;
     const isBgp = cluster.settings.kind === 'bgp';
+    if (isBgp && cluster.settings.withdraws) this.#checkDeadSite(vip, added);
+    const informed = isBgp ? unable.filter((own) => this.#hasHeard(own, able)) : [];
+    if (gone.length + added.length === 0) return;
     const victim = (isBgp ? before.filter((own) => claimers.includes(own)) : gone).find((own) => able.includes(own));
-    const takers = isBgp ? added.filter((own) => this.#exchange(own, victim ?? own)) : claimers;
+    const takers = isBgp ? added.filter((own) => informed.includes(own)) : claimers;
     if (victim !== undefined && takers.length > 0 && takers.every((own) => unable.includes(own)))
       this.#break(3, `${takers[0].name} cannot serve ${vip}, but takes it from ${victim.name}`);
     if (this.#mayMove()) return;
@@ -123,6 +138,19 @@ export class Promises {
       cause?.promise ?? 6,
       `${move} ${cause === undefined ? 'long after the last fault' : `after: ${cause.text}`}`,
     );
+  }
+
+  /** With `on_quorum_loss: withdraw`, a new route takes the clients from another site. */
+  #checkDeadSite(vip, added) {
+    for (const own of this.#cluster.directors) {
+      if (this.#hasFailed(own, vip) && added.includes(own))
+        this.#break(3, `${own.name} announces ${vip} again, although it cannot serve and should stay withdrawn`);
+    }
+  }
+
+  /** Whether a director has had the time to hear one of the others. */
+  #hasHeard(own, others) {
+    return others.some((other) => this.#cluster.exchanges(own, other)) && this.#lasts(`${own.name} hears`) > 2_000;
   }
 
   #mayMove() {
@@ -138,8 +166,14 @@ export class Promises {
     if (!own.isRunning) return false;
     const isEmpty = cluster.vips.get(vip).some(({ port }) => cluster.listWeighted(own, vip, port).length === 0);
     const emptyMs = isEmpty ? this.#lasts(`${own.name} has no weights ${vip}`) : 0;
-    const failingMs = this.#reachesRealservers(own, vip) ? 0 : this.#lasts(`${own.name} fails ${vip}`);
-    return emptyMs > 3_000 || failingMs > this.bounds.knowMs;
+    return this.#hasFailed(own, vip) || emptyMs > 3_000;
+  }
+
+  /** Whether all realservers of a service have refused the director for the detection time. A pause stops the checks. */
+  #hasFailed(own, vip) {
+    const isDead = ({ realservers }) => !realservers.some((name) => this.#cluster.works(own, name));
+    const isFailing = own.processes.supervisor?.state !== 'paused' && this.#cluster.vips.get(vip).some(isDead);
+    return isFailing && this.#lasts(`${own.name} fails ${vip}`) > this.bounds.knowMs;
   }
 
   #checkOrder({ kind, subject, confirmed }) {
@@ -154,24 +188,15 @@ export class Promises {
       if (isObeyed === undefined || !own.isRunning || isObeyed(own)) continue;
       const text = `${own.name} ignores the confirmed ${kind} of ${subject}`;
       if (confirmed.has(own)) this.#break(5, text);
-      else if (kind !== 'withdrawal' && confirmed.values().some((other) => this.#exchange(own, other)))
+      else if (kind !== 'withdrawal' && confirmed.values().some((other) => this.#cluster.exchanges(own, other)))
         this.#limit(this.bounds.agreeMs + 5_000, 5, text);
     }
   }
 
   #canServe(own, vip) {
-    return this.#cluster.reachesClients(own) && this.#reachesRealservers(own, vip);
-  }
-
-  #reachesRealservers(own, vip) {
     const isUsable = (name) => this.#cluster.works(own, name) && !this.#operator.hasOrder('drain', name);
-    return this.#cluster.vips.get(vip).every(({ realservers }) => realservers.some(isUsable));
-  }
-
-  #exchange(one, other) {
-    const hasSameTime = Math.abs(one.clockErrorMs - other.clockErrorMs) < MAX_PEER_CLOCK_SKEW_MS;
-    const isConnected = this.#cluster.network.connects(one.name, other.name, 'eth1', 'peer-sync');
-    return one.isRunning && other.isRunning && hasSameTime && isConnected;
+    const hasQuorum = ({ realservers }) => realservers.some(isUsable);
+    return this.#cluster.reachesClients(own) && this.#cluster.vips.get(vip).every(hasQuorum);
   }
 
   /** Returns for how long this has been called at every tick with the same name. */

@@ -1,7 +1,7 @@
 /** A story is a cluster and a list of faults. Playing it gives the same result every time. */
 import fc from 'fast-check';
 import { Cluster } from './cluster.ts';
-import { anyFault, FAULTS } from './faults.ts';
+import { anyFaults, FAULTS } from './faults.ts';
 import { Operator } from './operator.ts';
 import { Promises } from './promises.ts';
 
@@ -19,16 +19,16 @@ const anySettings = fc.record({
   directors: fc.constantFrom(2, 2, 2, 2, 3, 3, 4),
   preempts: oneIn(2),
   failsOpen: oneIn(2).map((isOff) => !isOff),
-  withdraws: oneIn(3),
+  withdraws: oneIn(2),
   usesMulticast: oneIn(4),
   hasFastChecks: oneIn(3).map((isDefault) => !isDefault),
   hasClients: oneIn(6).map((isIdle) => !isIdle),
-  hasLargeTable: oneIn(10),
+  hasLargeTable: oneIn(8),
 });
 
 export const anyStory = fc.record({
   settings: anySettings,
-  faults: fc.array(anyFault, { minLength: 1, maxLength: 6, size: 'max' }),
+  faults: anyFaults,
   seed: fc.noShrink(fc.nat()),
 });
 
@@ -70,10 +70,11 @@ function schedule(stage, fault) {
   const given = { ...fault, cluster, operator, promises, own };
   const [text, forS] = [describe(given), Math.min(fault.forS, maxS)];
   const innocent = isHarmless || isShared ? { promise: isShared ? 4 : 5, text } : undefined;
+  const mayWithdraw = cluster.settings.kind === 'bgp' && cluster.settings.withdraws;
   const record = (word) => {
     cluster.log(`${word}: ${text}`);
     // Beside a fault of one director, a shared one can decide which of them is better.
-    const isAlone = isHarmless || (!cluster.settings.withdraws && !stage.hasLocalFault);
+    const isAlone = isHarmless || (!mayWithdraw && !stage.hasLocalFault);
     promises.recordChange(isAlone ? innocent : undefined);
     if (innocent === undefined) stage.hasLocalFault = true;
   };
@@ -89,6 +90,7 @@ function schedule(stage, fault) {
 }
 
 function describeSettings({ kind, directors, ...flags }) {
-  const set = Object.keys(flags).filter((name) => flags[name]);
+  const unused = kind === 'bgp' ? ['preempts', 'usesMulticast'] : ['withdraws'];
+  const set = Object.keys(flags).filter((name) => flags[name] && !unused.includes(name));
   return `${directors} directors, ${kind} (${set.join(', ')})`;
 }

@@ -3,6 +3,7 @@
 import { WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync-settings.ts';
 import type { HoldRecord } from '../failover/takeover-hold-schema.ts';
 import { findMasterPeer, isInContact } from '../peer-sync/peer-state.ts';
+import type { Restraints } from '../vrrp/protocol/instance-state.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { AgentView } from './agent-view.ts';
@@ -32,7 +33,10 @@ export interface HoldRequests {
   readonly deferrals: readonly Deferral[];
   /** The holds for the peers that are MASTER without being heard (rivals.ts). */
   readonly rivals: readonly Hold[];
+  readonly restraints: Restraints;
 }
+
+type MayReplace = (instance: string | null, vips: readonly string[]) => boolean;
 
 /** Whether the start-up is complete. Only the wait for check results has a time limit. */
 export function isReady(view: AgentView): boolean {
@@ -41,22 +45,24 @@ export function isReady(view: AgentView): boolean {
   return !findObstacle(obstacles, 'no-results') || view.nowMs - programmedSinceMs >= FIRST_RESULTS_TIMEOUT_MS;
 }
 
-export function decideHolds(view: AgentView, { requested, joining, deferrals, rivals }: HoldRequests): Hold[] {
-  const obstacles = listObstacles(view);
+export function decideHolds(view: AgentView, requests: HoldRequests): Hold[] {
+  const [{ requested, joining, deferrals, rivals, restraints }, obstacles] = [requests, listObstacles(view)];
+  const isPreempting = (instance: string | null) => instance !== null && restraints[instance]?.isPreempting === true;
+  // A hold that only protects a MASTER has no purpose once that MASTER asks to be replaced, or seems to be cut off.
+  const mayReplace: MayReplace = (instance, vips) => isPreempting(instance) || isMasterLeaving(view, vips);
   return [
     ...requested
-      .filter(({ whileServed = [] }) => !isMasterLeaving(view, whileServed))
+      .filter(({ instance, whileServed }) => !whileServed || !mayReplace(instance, whileServed))
       .map((hold) => toVrrpHold(view, hold)),
     ...joining,
-    ...rivals,
+    ...rivals.filter(({ instance }) => !isPreempting(instance)),
     ...listStartupHolds(view, obstacles),
-    ...listOutdatedHolds(view, obstacles),
+    ...listOutdatedHolds(view, obstacles, mayReplace),
     // A degraded MASTER is better than none.
     ...deferrals.map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true })),
   ];
 }
 
-/** A hold that only protects a MASTER has no purpose once that MASTER asks to be replaced. */
 function isMasterLeaving({ nowMs, peers }: AgentView, vips: readonly string[]): boolean {
   return peers.all.some((peer) => isInContact(peer, nowMs) && readStanding(peer, vips).isLeaving);
 }
@@ -86,7 +92,7 @@ function listStartupHolds({ nowMs, peers }: AgentView, obstacles: readonly Obsta
  *
  * A director that the newer configuration has removed never replaces a MASTER, and gives up the roles that a peer has.
  */
-function listOutdatedHolds(view: AgentView, obstacles: readonly Obstacle[]): Hold[] {
+function listOutdatedHolds(view: AgentView, obstacles: readonly Obstacle[], mayReplace: MayReplace): Hold[] {
   const { nowMs, peers } = view;
   const reason = findObstacle(obstacles, 'outdated')?.subject;
   if (reason === undefined) return [];
@@ -95,7 +101,7 @@ function listOutdatedHolds(view: AgentView, obstacles: readonly Obstacle[]): Hol
     ? { reason: `this director was removed from the configuration that ${removed.subject} runs`, isFault: true }
     : { reason };
   const groups = listLocalGroups(peers.confirmed);
-  const held = groups.filter(({ members }) => removed || !members.some(({ ids }) => isMasterLeaving(view, ids)));
+  const held = groups.filter(({ members }) => removed || !members.some(({ name, ids }) => mayReplace(name, ids)));
   const instances = held.flatMap(({ members }) => members);
   const general = held.length === groups.length ? [null] : instances.map(({ name }) => name);
   return [

@@ -88,7 +88,8 @@ function choosePreemption(
   const isPreferred = group.members.some(({ priority, speakers }) =>
     speakers.some((other) => other.priority < priority),
   );
-  const waits = mayFail || isSplit(view, situation) || (isPreferred && (awaitsResync || servesNothing));
+  const isUnheard = situation.masters.some(({ lastMessage }) => lastMessage?.isRecipientUnheard);
+  const waits = mayFail || isSplit(view, situation) || (isPreferred && (awaitsResync || servesNothing || isUnheard));
   return waits ? { isNonPreempting: true } : {};
 }
 
@@ -96,11 +97,13 @@ function choosePreemption(
 function mayServeWorse({ nowMs, peers }: AgentView, { group, rating, masters }: Situation): boolean {
   if (group.services.length === 0) return false;
   if (rating === undefined || findObstacle(rating.obstacles, 'unconfirmed')) return true;
-  const [master] = masters.map((peer) => readStanding(peer, group.members[0]?.ids ?? []));
-  if (master === undefined) return rating.standing.failing > 0;
-  // This director may be about to see the same failure, so the automatic failover decides.
-  const isLowered = master.failing > 0 && !master.isUnproven && !peers.all.every((peer) => isInContact(peer, nowMs));
-  return isLowered || isWorse(rating.standing, master);
+  if (masters.length === 0) return rating.standing.failing > 0;
+  const isInDoubt = masters.length > 1 || !peers.all.every((peer) => isInContact(peer, nowMs));
+  return masters.some((peer) => {
+    const master = readStanding(peer, group.members[0]?.ids ?? []);
+    // This director may be about to see the same failure, so the automatic failover decides.
+    return (isInDoubt && master.failing > 0 && !master.isUnproven) || isWorse(rating.standing, master);
+  });
 }
 
 /** Whether a sync group hears its MASTER on one network but not on that of peer sync. Either director may be cut off. */

@@ -47,7 +47,9 @@ export function decideRivals(
   for (const instance of listLocalInstances(view.stored)) {
     const [{ name, ids }, last] = [instance, before?.rivals.get(instance.name)];
     const report = reports.get(name);
-    const peer = peers.find(({ lastMessage }) => hasAny(lastMessage?.masters, ids));
+    const masters = peers.filter(({ lastMessage }) => hasAny(lastMessage?.masters, ids));
+    const wins = (peer: Peer) => mustGiveWay(view, instance, report?.state === 'MASTER', getStanding(instance), peer);
+    const peer = (masters.length > 1 && masters.find(wins)) || masters[0];
     const rival = peer && report ? rate(view, instance, report, peer, getStanding, last) : keep(view, instance, last);
     if (rival === undefined) continue;
     rivals.set(name, rival);
@@ -105,5 +107,6 @@ function mustGiveWay(view: AgentView, instance: LocalInstance, isMaster: boolean
   if (isWorse(own, other) || isWorse(other, own)) return isWorse(own, other);
   if (!instance.sharesNetwork) return generation > ownGeneration;
   if (own.isUnproven !== other.isUnproven) return own.isUnproven;
+  if (own.isUnready !== other.isUnready) return own.isUnready;
   return generation === ownGeneration ? peer.director < self : generation > ownGeneration;
 }

@@ -39,10 +39,10 @@ export function hasAny(listed: readonly string[] | null | undefined, vips: reado
   return listed != null && vips.some((vip) => toSet(listed).has(vip));
 }
 
-/** A release before 0.19.0 says only whether it is degraded. */
+/** A release before 0.19.0 says only whether it is degraded. A message from a wrong clock says nothing. */
 export function readStanding({ lastMessage }: Peer, vips: readonly string[]): Standing {
   const { standings, degradedVips = null } = lastMessage ?? {};
-  if (standings !== undefined)
+  if (standings !== undefined && degradedVips !== null)
     return vips.flatMap((vip) => indexStandings(standings).get(vip) ?? [])[0] ?? GOOD_STANDING;
   const isWell = degradedVips !== null && !hasAny(degradedVips, vips);
   return isWell ? GOOD_STANDING : { ...GOOD_STANDING, failing: ALL_FAILING, isUnready: true };

@@ -39,12 +39,17 @@ export function watchMaster(
   const isStarting = nowMs - (peers.startedMs ?? nowMs) < CONTACT_TIMEOUT_MS;
   // A restart of the agent does not give a MASTER its priority back.
   const resumes = isStarting && reports.some(({ loweredPriority }) => loweredPriority !== undefined);
-  const isClaimed = routerIds.some((id) => peerMasters.has(id));
+  const isClaimed = routerIds.some((id) => peerMasters.has(id)) || isGroupUnheard(peers.all, group, nowMs);
   if (!isClaimed && (peersInContact === 'all' || (isStarting && !resumes))) return undefined;
   const packets = countPackets(group);
   const sinceMs = before?.sinceMs ?? (resumes ? nowMs - PEER_TIMEOUT_MS - graceMs : nowMs);
   const renewedMs = isClaimed || peersInContact === 'none' ? nowMs : (before?.renewedMs ?? Number.NEGATIVE_INFINITY);
   return { sinceMs, renewedMs, packets, clientMs: findClientMs(before, packets, nowMs) };
+}
+
+/** A sync group that can send on only one of its networks keeps its BACKUP from taking over. */
+function isGroupUnheard(peers: readonly Peer[], { names }: Group, nowMs: number): boolean {
+  return names.length > 1 && peers.some((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
 }
 
 function findClientMs(before: Watch | undefined, packets: number, nowMs: number): number | null {

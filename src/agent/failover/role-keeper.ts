@@ -101,6 +101,7 @@ export class RoleKeeper {
       ...holdManager.requests,
       deferrals: this.#stepDown?.deferrals ?? [],
       rivals,
+      restraints: this.#restraints?.restraints ?? {},
     });
     vrrpClient.publish({ type: 'holds', holds });
     for (const message of this.#rivals.messages) vrrpClient.send(message);

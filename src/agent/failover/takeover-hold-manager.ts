@@ -25,6 +25,8 @@ export class HoldManager {
   readonly #store: HoldStore;
   readonly #joinHolds: JoinHolds;
   readonly #startedMs: number;
+  /** Whether each hold with `whileServed` is from before the start of this agent. */
+  #areInherited = true;
   #stored: StoredConfig | null = null;
 
   constructor(options: HoldManagerOptions) {
@@ -95,6 +97,7 @@ export class HoldManager {
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     }
     this.#store.add(hold);
+    this.#areInherited &&= hold.whileServed === undefined;
     this.#options.onChange();
   }
 
@@ -112,8 +115,17 @@ export class HoldManager {
   }
 
   #getActiveHolds(): readonly HoldRecord[] {
-    const { getMasterStatus } = this.#options.view.peers;
-    return this.#store.all.filter(({ whileServed }) => !whileServed || getMasterStatus(whileServed) !== 'not served');
+    const { getMasterStatus, all } = this.#options.view.peers;
+    // A MASTER that has died before this agent started never reports. A rejected message shows that it is alive.
+    const hasWaited = !this.#isStarting && all.length > 0 && all.every(({ lastRejection }) => lastRejection === null);
+    return this.#store.all.filter(({ whileServed }) => {
+      const status = whileServed && getMasterStatus(whileServed);
+      return status !== 'not served' && !(status === 'unknown' && hasWaited && this.#areInherited);
+    });
+  }
+
+  get #isStarting(): boolean {
+    return this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
   }
 
   /**
@@ -123,7 +135,6 @@ export class HoldManager {
    */
   #isExtended({ whileServed }: HoldRecord): boolean {
     const status = whileServed && this.#options.view.peers.getMasterStatus(whileServed);
-    const isStarting = this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
-    return status === 'served' || (status === 'unknown' && isStarting);
+    return status === 'served' || (status === 'unknown' && this.#isStarting);
   }
 }

@@ -38,7 +38,8 @@ export class PeerMasters {
     if (claims.some((ms) => nowMs - ms < CLAIM_LIFETIME_MS)) return 'served';
     const haveAllReported = peers.every(({ director }) => {
       const firstMs = this.#firstSeenMs.get(director);
-      return firstMs !== undefined && nowMs - firstMs >= CLAIM_LIFETIME_MS;
+      // Once the MASTER is known, a director that has never been heard cannot be the one.
+      return firstMs === undefined ? claims.length > 0 : nowMs - firstMs >= CLAIM_LIFETIME_MS;
     });
     return peers.length > 0 && haveAllReported ? 'not served' : 'unknown';
   }

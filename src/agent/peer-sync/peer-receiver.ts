@@ -91,9 +91,8 @@ export class PeerReceiver {
     if (generation <= local.generation) return this.#reject(peer, clockProblem);
     // The signature proves that a newer configuration exists, however old the message is. Drains and blocks are
     // ordered by their timestamps and a health report must be recent, so they are left out.
-    const { standings: _, ...rest } = message;
     return this.#accept(this.#recordRejection(peer, clockProblem), {
-      ...rest,
+      ...message,
       entries: [],
       blocks: [],
       degradedVips: null,

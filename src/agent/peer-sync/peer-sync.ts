@@ -14,7 +14,7 @@ import { type ListBatch, ListSync, type ListSyncOptions } from './list-sync.ts';
 import { PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
 import { PeerReceiver, parseMessage } from './peer-receiver.ts';
-import { getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
+import { CONTACT_TIMEOUT_MS, getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';
 import { SignedTransport, type SignedTransportOptions } from './signed-transport.ts';
 
 const BROADCAST_INTERVAL_MS = 1_000;
@@ -211,6 +211,8 @@ export class PeerSync {
 
   #send(address: Address, content: ListBatch & Pick<PeerSyncMessage, 'isRecipientRemoved'>, namesOf: string): void {
     const local = this.#getLocalState();
+    const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;
+    const silentMs = this.#options.clock.now() - (heard?.atMs ?? this.#receiver.sinceMs);
     const message: PeerSyncMessage = {
       ...local,
       ...(namesOf === local.hash ? {} : { namesOf, digest: this.#lists.getDigest(namesOf) }),
@@ -219,10 +221,10 @@ export class PeerSync {
       counter: ++this.#counter,
       sentAt: this.#options.clock.wall(),
       acceptsKeyedHashes: true,
+      ...(silentMs >= CONTACT_TIMEOUT_MS && { isRecipientUnheard: true }),
       ...this.#options.readStatus(),
       ...content,
     };
-    const heard = this.#receiver.peers.find((peer) => peer.address === address)?.lastMessage;
     const isOlderRelease = heard != null && !heard.acceptsKeyedHashes;
     this.#transport.send((key) => encodePeerMessage(isOlderRelease ? message : concealHashes(message, key)), address);
   }

@@ -72,6 +72,8 @@ export interface PeerSyncMessage {
   readonly namesOf?: string;
   /** Set if the sender's configuration no longer lists the recipient as a director. */
   readonly isRecipientRemoved?: true;
+  /** Set if the recipient's messages do not reach the sender. */
+  readonly isRecipientUnheard?: true;
   readonly acceptsKeyedHashes?: true;
   /** A hash of the sender's blocks. It is absent if the sender's release cannot block clients. */
   readonly blockDigest?: string;
@@ -115,6 +117,8 @@ const PART_RESYNC = 12;
 const PART_ANNOUNCED = 13;
 /** The type code of the optional message part that carries `standings`, which is always packed. */
 const PART_STANDINGS = 14;
+/** The type code of the optional message part that stands for `isRecipientUnheard`. */
+const PART_UNHEARD = 15;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
@@ -142,6 +146,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.offersResync) writePart(writer, PART_RESYNC, []);
   if (message.announcedVips !== undefined) writePacked(writer, PART_ANNOUNCED, message.announcedVips);
   if (message.standings !== undefined) writePacked(writer, PART_STANDINGS, formatStandings(message.standings));
+  if (message.isRecipientUnheard) writePart(writer, PART_UNHEARD, []);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -218,6 +223,7 @@ type OptionalParts = Pick<
   | 'degradedVips'
   | 'namesOf'
   | 'isRecipientRemoved'
+  | 'isRecipientUnheard'
   | 'acceptsKeyedHashes'
   | 'blockDigest'
   | 'blocks'
@@ -258,13 +264,20 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
     ...(standings && { standings }),
     degradedVips: readPacked(PART_PACKED_DEGRADED) ?? readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
-    ...(parts.has(PART_REMOVED) ? { isRecipientRemoved: true } : {}),
-    ...(parts.has(PART_KEYED_HASHES) ? { acceptsKeyedHashes: true } : {}),
+    ...readFlags(parts),
     ...(blockDigest === undefined ? {} : { blockDigest }),
     ...(blocks === null ? {} : { blocks }),
     ...(relayedVips === null ? {} : { relayedVips }),
-    ...(parts.has(PART_BUSY) ? { isBusy: true } : {}),
-    ...(parts.has(PART_RESYNC) ? { offersResync: true } : {}),
+  };
+}
+
+function readFlags(parts: ReadonlyMap<number, Uint8Array>): Partial<OptionalParts> {
+  return {
+    ...(parts.has(PART_REMOVED) && { isRecipientRemoved: true }),
+    ...(parts.has(PART_UNHEARD) && { isRecipientUnheard: true }),
+    ...(parts.has(PART_KEYED_HASHES) && { acceptsKeyedHashes: true }),
+    ...(parts.has(PART_BUSY) && { isBusy: true }),
+    ...(parts.has(PART_RESYNC) && { offersResync: true }),
   };
 }
 

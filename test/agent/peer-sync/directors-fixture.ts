@@ -141,7 +141,7 @@ export class Director {
 
   get holds() {
     const view = createView({ nowMs: this.#clock.now(), peers: this.peerSync.view, blocks: this.blocks });
-    return decideHolds(view, { requested: [], joining: [], deferrals: [], rivals: [] });
+    return decideHolds(view, { requested: [], joining: [], deferrals: [], rivals: [], restraints: {} });
   }
 
   get held(): string[] {

@@ -5,7 +5,7 @@
  * - An *unproven* instance may be cut off from the network. If it becomes MASTER because no advertisement arrives, it
  * advertises a low priority. It still serves, but a MASTER with a normal priority wins the next election.
  * - A *quiet* MASTER has no clients while it may have a rival. It advertises half of its priority.
- * - A *failing* MASTER cannot serve while it may have a rival. It advertises priority 2, or 1 if it has no clients.
+ * - A *failing* MASTER cannot serve while it may have a rival. It advertises 3, or 2 if unproven, or 1 if quiet.
  * - A *non-preempting* instance accepts a MASTER with a lower priority, and a *preempting* one does not.
  */
 import type { EventOf, Instance, Restraints, Step } from './instance-state.ts';
@@ -27,7 +27,7 @@ export const GRACE_INTERVALS = 3;
 
 export function getAdvertisedPriority({ priority, lowersPriority, restraint }: Instance): number {
   if (priority === 255) return priority;
-  if (restraint?.isFailing) return Math.min(priority, restraint.isUnproven || restraint.isQuiet ? 1 : 2);
+  if (restraint?.isFailing) return Math.min(priority, restraint.isQuiet ? 1 : restraint.isUnproven ? 2 : 3);
   const divisor = lowersPriority ? LOW_PRIORITY_DIVISOR : restraint?.isQuiet ? QUIET_PRIORITY_DIVISOR : 1;
   return Math.max(1, Math.floor(priority / divisor));
 }
