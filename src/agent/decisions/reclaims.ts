@@ -38,7 +38,8 @@ export function decideReclaims(view: AgentView, before?: ReclaimDecision): Recla
   const masters = vrrp.instances.filter(({ state }) => state === 'MASTER');
   // A hand-over can fail after a peer has taken over. After a cut, no peer may be left whose return would show it.
   const isCutOff = (name: string) =>
-    vrrp.doubts.get(name)?.hasLostClients && findObstacle(listObstacles(view), 'all-checks-fail');
+    (vrrp.doubts.get(name)?.hasLostClients || before?.disturbed.has(name)) &&
+    findObstacle(listObstacles(view), 'all-checks-fail');
   const disturbed = new Set(masters.flatMap(({ name, handingOver }) => (handingOver || isCutOff(name) ? name : [])));
   const hasRecovered = (name: string) => before?.disturbed.has(name) && !disturbed.has(name);
   const isOverrideDue = Math.floor(nowMs / OVERRIDE_MS) > Math.floor((before?.atMs ?? nowMs) / OVERRIDE_MS);
