@@ -10,7 +10,8 @@ import { anyStory, playStory } from './story.ts';
 const options = { log: { type: 'boolean' }, all: { type: 'boolean' } } as const;
 const { values, positionals } = parseArgs({ options, allowPositionals: true, strict: false });
 const [first, count = 1] = positionals.map(Number);
-if (![first, count].every(Number.isSafeInteger) || Object.keys(values).some((name) => !(name in options))) {
+const hasNumbers = [first, count].every(Number.isSafeInteger) && count > 0 && positionals.length <= 2;
+if (!hasNumbers || Object.keys(values).some((name) => !(name in options))) {
   console.error('usage: npm run simulate -- SEED [EPISODES] [--log] [--all]');
   process.exit(5);
 }

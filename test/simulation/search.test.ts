@@ -4,13 +4,20 @@ import { execa } from 'execa';
 import { expect, inject, it } from 'vitest';
 
 const [EPISODES, TIMEOUT_MS] = inject('soak') ? [20_000, 4 * 3_600_000] : [100, 180_000];
+// The soak takes long, so it prints each failure when it finds it, and continues.
+const [FLAGS, STDOUT] = inject('soak') ? [['--all'], ['pipe', 'inherit'] as const] : [[], 'pipe' as const];
 const PROGRAM = new URL('search-program.ts', import.meta.url).pathname;
 
 it(`keeps the promises in ${EPISODES} episodes`, { timeout: TIMEOUT_MS }, async () => {
   const count = Math.ceil(EPISODES / availableParallelism());
   const searches = Array.from({ length: availableParallelism() }, (_, index) => {
     const args = ['--max-semi-space-size=32', PROGRAM, String(inject('simulationSeed') + index * count), String(count)];
-    return execa(process.execPath, args, { all: true, reject: false, timeout: TIMEOUT_MS });
+    return execa(process.execPath, [...args, ...FLAGS], {
+      all: true,
+      stdout: STDOUT,
+      reject: false,
+      timeout: TIMEOUT_MS,
+    });
   });
   for (const { all } of await Promise.all(searches)) expect(all).toBe(`${count} episodes, 0 failed`);
 });

@@ -1,4 +1,5 @@
 /** Lists the VRRP instances that this director takes part in, and the groups in which they move. */
+import { groupBySyncGroup } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
@@ -40,8 +41,7 @@ const index = memoize(({ config, self }: StoredConfig) => {
       { ...instance, id: ids[0] ?? '', ids, priority: own.priority, sharesNetwork: own.interface === syncInterface },
     ];
   });
-  const groupNames = new Map(config.syncGroups.flatMap(({ name, members }) => members.map((member) => [member, name])));
-  const groups = [...Map.groupBy(instances, (instance) => groupNames.get(instance.name) ?? instance).values()].map(
+  const groups = groupBySyncGroup(config, instances).map(
     (members): LocalGroup => ({
       id: members[0]?.id ?? '',
       members,

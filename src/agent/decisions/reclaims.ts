@@ -3,6 +3,7 @@
  * process learns of that from the peer's last advertisement, which can be lost. Peer sync messages are repeated.
  */
 import { CONTACT_TIMEOUT_MS, isInContact, listPeerMasters } from '../peer-sync/peer-state.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
 import { readStanding } from './standing.ts';
@@ -25,34 +26,55 @@ export interface ReclaimDecision {
 }
 
 export function decideReclaims(view: AgentView, before?: ReclaimDecision): ReclaimDecision {
-  const { nowMs, wallMs, peers, vrrp } = view;
+  const { nowMs, peers, vrrp } = view;
   const hasListened = nowMs - (peers.startedMs ?? nowMs) >= CONTACT_TIMEOUT_MS;
   const silent = new Set(peers.all.flatMap((peer) => (hasListened && !isInContact(peer, nowMs) ? peer.director : [])));
-  const claimed = listPeerMasters(peers.all, nowMs);
-  const hasReturned = peers.all.some((peer) => before?.silent.has(peer.director) && isInContact(peer, nowMs));
-  // A claim also ends when its sender falls silent, but that peer may still be MASTER.
-  const hasLostContact = [...silent].some((director) => !before?.silent.has(director));
-  const hasLostClaim = (vips: readonly string[]) =>
-    !vips.some((vip) => claimed.has(vip)) &&
-    (hasReturned || (!hasLostContact && vips.some((vip) => before?.claimed.has(vip))));
   const masters = vrrp.instances.filter(({ state }) => state === 'MASTER');
-  // A hand-over can fail after a peer has taken over. After a cut, no peer may be left whose return would show it.
-  const isCutOff = (name: string) =>
-    (vrrp.doubts.get(name)?.hasLostClients || before?.disturbed.has(name)) &&
-    findObstacle(listObstacles(view), 'all-checks-fail');
-  const disturbed = new Set(masters.flatMap(({ name, handingOver }) => (handingOver || isCutOff(name) ? name : [])));
-  const hasRecovered = (name: string) => before?.disturbed.has(name) && !disturbed.has(name);
-  const isOverrideDue = Math.floor(nowMs / OVERRIDE_MS) > Math.floor((before?.atMs ?? nowMs) / OVERRIDE_MS);
-  const deaf = peers.all.filter(
-    (peer) => isOverrideDue && isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard,
+  const disturbed = new Set(masters.filter((master) => isDisturbed(view, master, before)).map(({ name }) => name));
+  const now = { silent, claimed: listPeerMasters(peers.all, nowMs), disturbed, atMs: nowMs };
+  if (before === undefined) return { ...now, instances: [] };
+
+  const recovered = masters.filter(({ name }) => before.disturbed.has(name) && !disturbed.has(name));
+  const due = [
+    ...recovered,
+    ...selectAfterRival(view, masters, before, now),
+    ...selectOverriding(view, masters, before),
+  ];
+  return { ...now, instances: [...new Set(due.map(({ name }) => name))] };
+}
+
+/** A hand-over can fail after a peer has taken over. After a cut, no peer may be left whose return would show it. */
+function isDisturbed(view: AgentView, { name, handingOver }: InstanceReport, before?: ReclaimDecision): boolean {
+  if (handingOver) return true;
+  const wasCutOff = view.vrrp.doubts.get(name)?.hasLostClients || before?.disturbed.has(name);
+  return wasCutOff === true && findObstacle(listObstacles(view), 'all-checks-fail') !== undefined;
+}
+
+/** Selects the MASTERs whose VIPs a peer no longer claims, or may have claimed while it was silent. */
+function selectAfterRival(
+  { nowMs, wallMs, peers }: AgentView,
+  masters: readonly InstanceReport[],
+  before: ReclaimDecision,
+  { silent, claimed }: Pick<ReclaimDecision, 'silent' | 'claimed'>,
+): InstanceReport[] {
+  const hasReturned = peers.all.some((peer) => before.silent.has(peer.director) && isInContact(peer, nowMs));
+  // A claim also ends when its sender falls silent, but that peer may still be MASTER.
+  const hasLostContact = [...silent].some((director) => !before.silent.has(director));
+  return masters
+    .filter(({ since, vips }) => wallMs - since >= TAKEOVER_MS && !vips.some((vip) => claimed.has(vip)))
+    .filter(({ vips }) => hasReturned || (!hasLostContact && vips.some((vip) => before.claimed.has(vip))));
+}
+
+/** Selects the MASTERs that must override the announcements of a rival that receives nothing. */
+function selectOverriding(
+  { nowMs, peers, vrrp }: AgentView,
+  masters: readonly InstanceReport[],
+  before: ReclaimDecision,
+): InstanceReport[] {
+  if (Math.floor(nowMs / OVERRIDE_MS) <= Math.floor(before.atMs / OVERRIDE_MS)) return [];
+  const deaf = peers.all.filter((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
+  return masters.filter(
+    ({ name, vips }) =>
+      !vrrp.doubts.get(name)?.hasLostClients && deaf.some((peer) => readStanding(peer, vips).isUnproven),
   );
-  const hasDeafRival = (name: string, vips: readonly string[]) =>
-    !vrrp.doubts.get(name)?.hasLostClients && deaf.some((peer) => readStanding(peer, vips).isUnproven);
-  const instances = masters
-    .filter(
-      ({ name, since, vips }) =>
-        hasRecovered(name) || hasDeafRival(name, vips) || (wallMs - since >= TAKEOVER_MS && hasLostClaim(vips)),
-    )
-    .map(({ name }) => name);
-  return { instances, silent, claimed, disturbed, atMs: nowMs };
 }

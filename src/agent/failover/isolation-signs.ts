@@ -1,5 +1,6 @@
 /** Collects the signs that a director has contact with its peers and its clients (isolation-tracker.ts). */
 import type { Config } from '../../model/config/config.ts';
+import { groupBySyncGroup } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
@@ -54,8 +55,8 @@ export function observe(view: AgentView, hasNeighbours: HasNeighbours): Observat
   };
 }
 
-export function listGroups({ instances, syncGroups, services }: Config): Group[] {
-  const groupNames = new Map(syncGroups.flatMap(({ name, members }) => members.map((member) => [member, name])));
+export function listGroups(config: Config): Group[] {
+  const { instances, services } = config;
   const byVip = Map.groupBy(
     services.flatMap(({ listen, mark }) => listen.map(({ address }) => ({ address, id: mark ?? address }))),
     ({ address }) => address,
@@ -65,8 +66,7 @@ export function listGroups({ instances, syncGroups, services }: Config): Group[]
   const listServiceIds = ({ vips, extraVips }: InstanceConfig) =>
     [...vips, ...extraVips].flatMap(({ address }) => byVip.get(address) ?? []).map(({ id }) => id);
   const contested = instances.filter(({ speakers, foreignPeers }) => speakers.length + foreignPeers.length > 1);
-  const groups = Map.groupBy(contested, (instance) => groupNames.get(instance.name) ?? instance);
-  return [...groups.values()].map((members) => ({
+  return groupBySyncGroup(config, contested).map((members) => ({
     names: members.map(({ name }) => name),
     routerIds: members.flatMap(listInstanceIds),
     serviceIds: [...new Set([...members.flatMap(listServiceIds), ...anyVip])],

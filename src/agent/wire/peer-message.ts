@@ -11,12 +11,8 @@
  * | optional part: type (1) | length (2) | bytes | …
  * | HMAC-SHA256 over all before it (32) |
  * ```
- * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. Type 1 lists
- * the virtual routers with degraded reachability, one address each. Type 2 has the hash of the configuration whose
- * names the digest and the entries use. Type 3 is empty and means that the recipient has been removed from the cluster.
- * Type 4 is empty and means that the sender understands keyed configuration hashes (peer-sync/keyed-config-hash.ts).
- * Type 5 has the digest of the sender's blocks. Type 6 has blocks, each as one string of JSON. Type 7 lists the virtual
- * routers whose connections the sender relays to the old MASTER, one address each.
+ * A string is a length (2) followed by UTF-8. Older releases skip optional parts that they do not know. The `PART_`
+ * constants name the field that each type carries. The part for a flag is empty, and a list has one string for each item.
  *
  * A list of more than 255 virtual routers is packed, and goes in type 8 (masters), 9 (in place of type 1) or 10 (in
  * place of type 7). Releases before 0.12.0 then see the first 255 masters and neither of the other lists. A packed list
@@ -74,6 +70,7 @@ export interface PeerSyncMessage {
   readonly isRecipientRemoved?: true;
   /** Set if the recipient's messages do not reach the sender. */
   readonly isRecipientUnheard?: true;
+  /** Set if the sender understands keyed configuration hashes (peer-sync/keyed-config-hash.ts). */
   readonly acceptsKeyedHashes?: true;
   /** A hash of the sender's blocks. It is absent if the sender's release cannot block clients. */
   readonly blockDigest?: string;

@@ -19,6 +19,12 @@ export function findOtherGroupMembers(
   return members.delete(name) ? instances.filter((instance) => members.has(instance.name)) : [];
 }
 
+/** Splits instances into the sets that fail over together. An instance without a sync group is a set of its own. */
+export function groupBySyncGroup<T extends InstanceConfig>({ syncGroups }: SyncGroupsConfig, instances: T[]): T[][] {
+  const groupNames = new Map(syncGroups.flatMap(({ name, members }) => members.map((member) => [member, name])));
+  return [...Map.groupBy(instances, (instance) => groupNames.get(instance.name) ?? instance).values()];
+}
+
 /** Returns the instance with the trackers and preemption settings that it inherits from its sync group. */
 export function applySyncGroupSettings(config: SyncGroupsConfig, instance: InstanceConfig): InstanceConfig {
   const otherMembers = findOtherGroupMembers(config, instance);
