@@ -10,7 +10,7 @@ const OWNER = 'ops';
 const ORDERS = {
   drain: {
     toRequest: (realserver, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [realserver] }],
-    isSaved: (state) => state.overridesWriteError === null,
+    isSaved: (state) => state.overridesWriteError === undefined,
   },
   block: {
     toRequest: (network, isEnd) => [isEnd ? '/v1/unblock' : '/v1/block', { networks: [network] }],

@@ -144,3 +144,10 @@ it('settles a contest of two MASTERs beside a third one that hears nothing', asy
   );
   expect(holders.slice(-3)).toEqual(['lb1 lb2 lb3', 'lb1 lb2', 'lb2']);
 });
+
+it('keeps a drain and a block when all directors lose power, so that no peer can restore them', async () => {
+  const drain = { type: 'drain', atS: 0, forS: 80, realserver: 'web1' };
+  const losses = [1, 2].map((director) => ({ type: 'power', director, atS: 5, forS: 10 }));
+  const { unservedS } = await play({}, drain, { type: 'block', atS: 0, forS: 80 }, ...losses);
+  expect(unservedS.at(-1)).toBeLessThan(30);
+});
