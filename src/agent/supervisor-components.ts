@@ -31,7 +31,7 @@ import { PeerSync } from './peer-sync/peer-sync.ts';
 import { ResyncManager } from './resync/resync-manager.ts';
 import type { SupervisorSystem } from './supervisor-system.ts';
 
-export interface EventHandlers extends Pick<ActiveConfigOptions, 'apply' | 'onConfirmed'> {
+export interface EventHandlers extends Pick<ActiveConfigOptions, 'apply' | 'onTrial' | 'onActivated'> {
   readonly onReconciled: () => void;
   readonly onHealthChange: () => void;
   readonly onPeerSync: () => void;
@@ -85,7 +85,8 @@ export class Components {
       this.view.stored === null ? undefined : listIpvsSysctls(this.view.stored.config)[name],
     );
     this.sysctlMonitor = new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name));
-    this.activeConfig = new ActiveConfig({ ...options, apply: events.apply, onConfirmed: events.onConfirmed });
+    const { apply, onTrial, onActivated } = events;
+    this.activeConfig = new ActiveConfig({ ...options, apply, onTrial, onActivated });
     this.servedListeners = new ServedListeners(options, stateFolder);
     this.localDelivery = new LocalDelivery({
       ...options,
@@ -221,6 +222,9 @@ function createView(components: Components, clock: Clock): AgentView {
     },
     get stored() {
       return components.activeConfig.stored;
+    },
+    get isOnTrial() {
+      return components.activeConfig.trial !== null;
     },
     get checks() {
       return components.checks.view;

@@ -7,8 +7,10 @@ import { findRenamedInstances } from '../model/config/renamed-instances.ts';
 import type { AgentState } from '../model/status/agent-state.ts';
 import { formatMetrics } from '../model/status/metrics.ts';
 import { StateCollector } from './api/state-collector.ts';
+import { EXPIRED } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import { takeSnapshot } from './decisions/agent-view.ts';
+import { findUndoCause, type TrialWatch, watchTrial } from './decisions/trial.ts';
 import type { Transition } from './notify/state-changes.ts';
 import { pause } from './runtime/pause.ts';
 import { Components, type EventHandlers } from './supervisor-components.ts';
@@ -28,12 +30,14 @@ export class Supervisor {
   readonly #stateCollector: StateCollector;
   /** The configuration that the components were last given. */
   #configured: StoredConfig | null = null;
+  #trialWatch: TrialWatch | undefined;
 
   constructor(system: SupervisorSystem) {
     this.system = system;
     this.components = new Components(system, {
-      apply: (stored) => this.#apply(stored),
-      onConfirmed: (stored) => this.#onConfirmed(stored),
+      apply: (stored, isReturn) => this.#apply(stored, isReturn),
+      onTrial: () => this.#beginTrial(false),
+      onActivated: (stored) => this.#onActivated(stored),
       onReconciled: () => this.#onReconciled(),
       onHealthChange: () => {
         this.components.trackers.scheduleUpdate();
@@ -50,15 +54,18 @@ export class Supervisor {
 
   async start(): Promise<void> {
     const { activeConfig, peerSync, ipvsController, notifications, vrrpClient } = this.components;
-    const stored = activeConfig.load();
+    const isReturn = activeConfig.load();
+    const { stored } = activeConfig;
     this.#configureComponents(stored);
     this.components.overrides.start(stored, this.system.stateFolder);
     void this.components.blocks.configure(stored);
-    this.#onConfirmed(stored);
+    this.#onActivated(stored);
     // Without a readable configuration, the routes stay as they are, like the IPVS table.
     if (stored !== null) this.components.announcer.configure(stored);
     peerSync.start();
     await ipvsController.start(stored);
+    if (isReturn) this.components.checks.prober.runNewProbes(true);
+    if (activeConfig.trial !== null) this.#beginTrial(true);
     this.#configureResync(stored);
     notifications.checkHealthChanges();
     vrrpClient.start();
@@ -109,12 +116,15 @@ export class Supervisor {
     this.components.blocks.checkRules();
   }
 
-  async #apply(next: StoredConfig | null): Promise<readonly string[]> {
+  async #apply(next: StoredConfig | null, isReturn: boolean): Promise<readonly string[]> {
     const { holdManager, ipvsController, notifications, trackers, vrrpClient } = this.components;
     await this.components.announcer.leave(next);
     this.#configureComponents(next);
     holdManager.prepareJoins(next);
-    const [errors] = await Promise.all([ipvsController.configure(next), this.components.blocks.configure(next)]);
+    const [errors] = await Promise.all([
+      ipvsController.configure(next, isReturn),
+      this.components.blocks.configure(next),
+    ]);
     this.#configureResync(next);
     if (errors.length === 0) this.components.announcer.configure(next);
     notifications.checkHealthChanges();
@@ -156,9 +166,31 @@ export class Supervisor {
     return formatMetrics(this.state(), this.system.readProcessUsage());
   }
 
-  #onConfirmed(stored: StoredConfig | null): void {
-    this.components.holdManager.configure(stored);
-    this.components.peerSync.configure(stored);
+  #onActivated(stored: StoredConfig | null): void {
+    const { activeConfig, checks, holdManager, peerSync } = this.components;
+    if (activeConfig.trial === null) checks.forgetResults();
+    holdManager.configure(stored);
+    peerSync.configure(stored, activeConfig.trial?.confirmed.generation);
+  }
+
+  #beginTrial(isAtStart: boolean): void {
+    const { view, announcer, checks } = this.components;
+    checks.rememberResults(isAtStart);
+    this.#trialWatch = watchTrial(takeSnapshot(view), announcer.announcedVips);
+  }
+
+  #updateTrial(): void {
+    const { activeConfig, announcer } = this.components;
+    const { trial } = activeConfig;
+    if (trial === null || this.#trialWatch === undefined || activeConfig.isChanging) return;
+    const [view, { announcedVips }] = [takeSnapshot(this.components.view), announcer];
+    this.#trialWatch = watchTrial(view, announcedVips, this.#trialWatch);
+    const cause =
+      view.nowMs >= trial.untilMs ? EXPIRED : findUndoCause(view, announcedVips, trial.confirmed, this.#trialWatch);
+    if (cause === undefined) return;
+    activeConfig.undo(cause).catch(({ message }: Error) => {
+      this.system.journal.log('error', 'agent.reconcile_failed', `cannot undo the trial: ${message}`);
+    });
   }
 
   #onReconciled(): void {
@@ -173,6 +205,7 @@ export class Supervisor {
     this.components.sysctlMonitor.check();
     this.components.servedListeners.save();
     roles.updateReadiness();
+    this.#updateTrial();
   }
 
   #onPeerSync(): void {
@@ -182,6 +215,7 @@ export class Supervisor {
     keyRotation.advance();
     resync.update();
     this.#updateRestraints();
+    this.#updateTrial();
   }
 
   #updateRestraints(): void {

@@ -9,6 +9,7 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
     nowMs,
     wallMs,
     stored,
+    isOnTrial: false,
     checks: {
       awaitsFirstResults: false,
       failsAll: false,
@@ -35,7 +36,15 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
       doubts: new Map(),
       ...vrrp,
     },
-    peers: { confirmed: stored, all: [], withOtherLists: [], startedMs: null, outdated: null, ...peers },
+    peers: {
+      activated: stored,
+      toldGeneration: stored?.generation ?? 0,
+      all: [],
+      withOtherLists: [],
+      startedMs: null,
+      outdated: null,
+      ...peers,
+    },
     resync: { isUnderWay: undefined },
     ...changes,
   };

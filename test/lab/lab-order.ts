@@ -14,6 +14,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['many-connections'],
   ['resync'],
   ['resync-layouts'],
+  ['trials'],
   ['overlaps'],
   ['scale-out'],
   ['scale-out-hosts'],

@@ -9,10 +9,10 @@ import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.t
 import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { applyEdited, requireSuccess, runOnAll } from './layout-commands.ts';
-import { startLvsctl } from './lvsctl-process.ts';
 import { LONG, WAIT } from './resync/commands.ts';
 import { openIdleConnections, readState, URLS, waitUntilReady } from './resync/steps.ts';
 import { DIRECTORS, waitForNextHops, waitForSync } from './scale-out/steps.ts';
+import { confirmOn, killAtCanary } from './trial-steps.ts';
 
 describe('with VRRP, default timers and no fail-open', () => {
   const lab = labForTests({ fresh: true });
@@ -43,10 +43,8 @@ describe('with VRRP, default timers and no fail-open', () => {
 
   /** Kills an apply of other VRIDs when only lb2 has them. */
   async function giveVridToLb2(vrid) {
-    const running = startLvsctl(lab(), ['apply', await writeTopology({ vrid }), '--yes']);
-    await running.waitForStderr(/ lb2: verifying/);
-    running.kill();
-    await running.ended;
+    await killAtCanary(lab(), await writeTopology({ vrid }));
+    await confirmOn(lab(), 'lb2');
     expect([(await readInstances('lb1'))[0].vrid === vrid, (await readInstances('lb2'))[0].vrid]).toEqual([
       false,
       vrid,

@@ -14,6 +14,7 @@ import { startRequests } from '../../vm-lab/traffic.ts';
 import { apply, type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
+import { confirmOn } from './trial-steps.ts';
 import { startVipMonitor } from './vip-monitor.ts';
 
 const lab = labForTests();
@@ -115,10 +116,11 @@ describe('an incompatible VRRP change', () => {
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
       await running.waitForStderr(/ lb2: holding as BACKUP/);
       await cutLink(lab(), 'lb1', 'mgmt'); // Keeps apply from changing lb1.
-      // lb2 now runs the new configuration, and its verification waits for the state of lb1.
+      // lb2 now runs the new configuration.
       await running.waitForStderr(/ lb2: verifying/);
       running.kill();
       await running.ended;
+      await confirmOn(lab(), 'lb2');
       const killedMs = Date.now();
       const halfApplied = await eventually(
         () => readAgentState('lb2'),

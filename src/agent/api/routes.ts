@@ -5,6 +5,7 @@ import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../mo
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { compactState } from '../../model/status/compact-state.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
+import type { ActiveConfig, InstallMode } from '../config/active-config.ts';
 import { parseConfigRequest } from '../config/config-changes.ts';
 import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/takeover-hold-schema.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
@@ -19,6 +20,8 @@ import { announce, withdraw } from './withdrawal-routes.ts';
 
 /** Size limits for request bodies. A PUT has a configuration and a few more fields. */
 export const MAX_BODY_BYTES = { put: INPUT_LIMITS.agentConfigBytes, post: 262_144 } as const;
+
+const MAX_REASON_LENGTH = 1_000;
 
 type ApiContext = SupervisorSystem & Pick<Components, keyof Components> & { readonly supervisor: Supervisor };
 
@@ -48,8 +51,12 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/metrics': {
     GET: ({ supervisor }) => ({ text: supervisor.metrics(), type: EXPOSITION_TYPE }),
   },
-  '/v1/config': { PUT: putConfig(false) },
-  '/v1/config/restore': { PUT: putConfig(true) },
+  '/v1/config': { PUT: putConfig('permanent') },
+  '/v1/config/restore': { PUT: putConfig('restore') },
+  '/v1/config/trial': { PUT: putConfig('trial') },
+  '/v1/trial/renew': { POST: changeTrial('renew') },
+  '/v1/trial/confirm': { POST: changeTrial('confirm') },
+  '/v1/trial/undo': { POST: undoTrial },
   '/v1/alerts/test': { POST: async ({ notifications }) => ({ json: await notifications.testAlerts() }) },
   '/v1/checks/run': { POST: ({ checks }) => ({ json: { started: checks.prober.runNewProbes() } }) },
   '/v1/drain': { POST: drain },
@@ -116,13 +123,33 @@ function getEvents({ journal }: ApiContext, { url }: ApiRequest): ApiResponse {
   };
 }
 
-/** @param allowsOlder - accepts a generation below the active one */
-function putConfig(allowsOlder: boolean): Handler {
+function putConfig(mode: InstallMode): Handler {
   return async ({ activeConfig }, { body }) => {
     const stored = parseConfigRequest(body, activeConfig.saved);
-    await activeConfig.install(stored, { allowsOlder });
+    await activeConfig.install(stored, mode);
     return { json: { generation: stored.generation, hash: stored.hash } };
   };
+}
+
+function changeTrial(action: 'renew' | 'confirm'): Handler {
+  return async ({ activeConfig }, { body }) => {
+    await activeConfig[action](validate(z.object({ hash: z.string() }), body, 'trial').hash);
+    return reportConfig(activeConfig);
+  };
+}
+
+async function undoTrial({ activeConfig }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  const { reason = 'an operator asked for it' } = validate(
+    z.object({ reason: z.optional(z.string()) }),
+    body ?? {},
+    'trial',
+  );
+  await activeConfig.undo({ cause: 'requested', reason: reason.slice(0, MAX_REASON_LENGTH) });
+  return reportConfig(activeConfig);
+}
+
+function reportConfig({ saved }: ActiveConfig): ApiResponse {
+  return { json: { generation: saved?.generation ?? 0, hash: saved?.hash ?? '' } };
 }
 
 const namesSchema = nonEmptyList(nameSchema);

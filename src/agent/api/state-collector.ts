@@ -3,6 +3,7 @@
 import { getDrainSettings } from '../../model/config/drain-settings.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../model/status/capabilities.ts';
+import type { Trial } from '../config/active-config.ts';
 import { countDeliveredConnections } from '../ipvs/table/local-delivery-plan.ts';
 import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../runtime/wall-clock-offset.ts';
@@ -69,8 +70,11 @@ export class StateCollector {
     });
     const resync = this.#components.resync.states;
     const bgp = this.#components.announcer.state;
+    const { trial, undone } = activeConfig;
     return {
       ...state,
+      ...(trial && { trial: reportTrial(trial, toEpochMs) }),
+      ...(!trial && undone && { undoneTrial: undone }),
       ...(bgp && { bgp }),
       ...reportExternalVips(config, this.#options.findLocalInterfaces),
       ...(config && { drainSettings: getDrainSettings(config) }),
@@ -103,4 +107,8 @@ export class StateCollector {
     const config = { hash: stored?.hash ?? '', generation: stored?.generation ?? 0, error };
     return { at: this.#options.clock.wall(), release: hash, version, startedAt: this.#startedAt, config };
   }
+}
+
+function reportTrial({ confirmed, since, untilMs }: Trial, toEpochMs: (ms: number) => number) {
+  return { confirmed: { generation: confirmed.generation, hash: confirmed.hash }, since, until: toEpochMs(untilMs) };
 }

@@ -1,7 +1,7 @@
 /** Runs the health checks, and rates each service by their results. The logic, which does no I/O, is in health/. */
 
 import type { Config } from '../../model/config/config.ts';
-import type { Renames } from '../../model/config/renames.ts';
+import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { TableInputs } from '../ipvs/table/desired-table.ts';
 import { findOverride } from '../ipvs/table/weight-override.ts';
@@ -9,7 +9,9 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
 import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
-import { buildInitialStates, snapshotHealth } from './initial-probe-state.ts';
+import { renameRealservers } from './health/renamed-health.ts';
+import type { ServiceHealth } from './health/service-health.ts';
+import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
 import { Prober } from './prober.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
@@ -22,10 +24,17 @@ export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOption
 }
 
 export interface CheckChange {
-  readonly cause: 'start' | 'configuration' | 'role';
+  /** `return`: the configuration was active before. */
+  readonly cause: 'start' | 'configuration' | 'return' | 'role';
   /** The kernel's table, from which new checks get their initial state. */
   readonly entries: readonly ServiceEntry[];
   readonly renames: Renames;
+}
+
+interface EarlierResults {
+  readonly probes: ReturnType<Prober['copyResults']>;
+  readonly services: ReadonlyMap<string, ServiceHealth>;
+  readonly hasTrialNames: boolean;
 }
 
 export class HealthChecks {
@@ -33,6 +42,7 @@ export class HealthChecks {
   readonly policies: ServicePolicies;
   readonly #options: HealthChecksOptions;
   #skipsJitter = false;
+  #earlier: EarlierResults | undefined;
 
   constructor(options: HealthChecksOptions) {
     const { clock, overrides, onResult } = options;
@@ -73,10 +83,41 @@ export class HealthChecks {
     const names = new Set(newKeys.flatMap((key) => plan.users.get(key) ?? []).map(({ service }) => service));
     const affected = config && { ...config, services: config.services.filter(({ name }) => names.has(name)) };
     const destinations = plan.destinations.filter(({ service }) => names.has(service));
-    const getPrevious =
+    const getCurrent =
       cause === 'start' || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
+    const getEarlier = cause === 'return' ? this.#restoreResults(names, renames) : undefined;
+    const getPrevious: PreviousHealthLookup | null =
+      getCurrent && ((...destination) => getEarlier?.(...destination) ?? getCurrent(...destination));
     const initial = affected && buildInitialStates(affected, { ...plan, destinations }, entries, getPrevious);
     this.prober.configure(plan, initial ?? undefined);
+    // The earlier results may be out of date, or lost in a restart.
+    if (cause === 'return') this.prober.runNewProbes(true);
+  }
+
+  /**
+   * Keeps the results for a return from a trial.
+   * @param hasTrialNames - true if the agent has started with the trial. The results then come from the kernel's table.
+   */
+  rememberResults(hasTrialNames: boolean): void {
+    this.#earlier = { probes: this.prober.copyResults(), services: this.policies.copyHealth(), hasTrialNames };
+  }
+
+  forgetResults(): void {
+    this.#earlier = undefined;
+  }
+
+  /** @param changed - the services that get other probes. The results of the others are still current. */
+  #restoreResults(changed: ReadonlySet<string>, renames: Renames): PreviousHealthLookup | undefined {
+    if (this.#earlier === undefined) return undefined;
+    const { probes, services, hasTrialNames } = this.#earlier;
+    const own = hasTrialNames ? renames : NO_RENAMES;
+    for (const [before, health] of services) {
+      const name = getNewName(own.services, before) ?? '';
+      const current = this.policies.getHealth(name);
+      if (changed.has(name) || (current?.quorum !== health.quorum && current?.failOpen.open === null))
+        this.policies.restoreHealth(name, renameRealservers(health, own.realservers));
+    }
+    return changed.size === 0 ? undefined : snapshotHealth(probes, this.#options.clock.now(), own);
   }
 
   /** Returns the combined state of the checks of a realserver in a service. */

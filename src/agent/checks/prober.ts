@@ -7,7 +7,8 @@ import { acceptsSilence } from '../../model/config/check-kinds.ts';
 import type { Clock } from '../kernel/clock.ts';
 import {
   type CheckState,
-  combineStatuses,
+  type CombinedHealth,
+  combineStates,
   createCheckState,
   type HealthStatus,
   type ProbeResult,
@@ -123,13 +124,14 @@ export class Prober {
 
   /**
    * Ends the warm-up of the probes that have never run.
+   * @param areProvisional - whether the first result of each one decides its status
    * @returns the number of these probes
    */
-  runNewProbes(): number {
+  runNewProbes(areProvisional = false): number {
     const nowMs = this.#options.clock.now();
-    const waiting = [...this.#probes.values()].filter(
-      ({ state, run }) => state.ranMs === undefined && run === null && state.nextMs > nowMs,
-    );
+    const fresh = [...this.#probes.values()].filter(({ state }) => state.ranMs === undefined);
+    if (areProvisional) for (const active of fresh) active.state = { ...active.state, isProvisional: true };
+    const waiting = fresh.filter(({ state, run }) => run === null && state.nextMs > nowMs);
     for (const [index, active] of waiting.entries()) {
       active.state = { ...active.state, nextMs: Math.min(active.state.nextMs, nowMs + index * NEW_PROBE_SPACING_MS) };
       this.#schedule.set(active.spec.key, active.state.nextMs);
@@ -146,19 +148,17 @@ export class Prober {
     return this.#probes.get(key)?.state;
   }
 
-  /**
-   * Returns the combined state of all checks of a destination. `sinceMs` is when the combined status last changed. If
-   * several checks set a weight, the lowest weight is used.
-   */
-  getCombinedHealth(probes: readonly string[]): Pick<CheckState, 'verdict' | 'sinceMs' | 'weight'> {
-    const states = probes.flatMap((key) => this.getState(key) ?? []);
-    const verdict = combineStatuses(states.map((state) => state.verdict));
-    const times = states.filter((state) => state.verdict === verdict).map(({ sinceMs }) => sinceMs);
-    // A destination that is down counts as down from the time when its first check failed. A destination that is up
-    // counts as up from the time when its last check recovered.
-    const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
-    const weights = states.flatMap(({ weight }) => weight ?? []);
-    return { verdict, sinceMs, weight: weights.length === 0 ? null : Math.min(...weights) };
+  getCombinedHealth(probes: readonly string[]): CombinedHealth {
+    return combineStates(probes.flatMap((key) => this.getState(key) ?? []));
+  }
+
+  /** Returns the plan and the results as they are now. */
+  copyResults(): Pick<Prober, 'plan' | 'getCombinedHealth'> {
+    const states = new Map([...this.#probes].map(([key, { state }]) => [key, state]));
+    return {
+      plan: this.#plan,
+      getCombinedHealth: (keys) => combineStates(keys.flatMap((key) => states.get(key) ?? [])),
+    };
   }
 
   get awaitsFirstResults(): boolean {

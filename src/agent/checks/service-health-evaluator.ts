@@ -49,6 +49,8 @@ interface ServiceRecord {
   readonly service: ServiceConfig;
   readonly rules: ServiceRules;
   health: ServiceHealth;
+  /** Replaces `health` as the starting point of the next evaluation. The events still describe the change of `health`. */
+  restored?: ServiceHealth | undefined;
   rating?: ServiceRating;
   /**
    * The realserver weights found in the kernel at agent start-up. They are used to resume slow starts that the restart
@@ -107,6 +109,16 @@ export class ServicePolicies {
     );
   }
 
+  copyHealth(): ReadonlyMap<string, ServiceHealth> {
+    return new Map([...this.#services].map(([name, { health }]) => [name, health]));
+  }
+
+  /** Continues from an earlier state, so that neither the hysteresis of the quorum nor a slow start applies. */
+  restoreHealth(name: string, health: ServiceHealth): void {
+    const record = this.#services.get(name);
+    if (record !== undefined) Object.assign(record, { restored: health, snapshot: null });
+  }
+
   evaluate(): void {
     const { clock, onEvent, onEvaluated } = this.#options;
     const nowMs = clock.now();
@@ -123,7 +135,8 @@ export class ServicePolicies {
         nowMs < adopted.untilMs
           ? resumeSlowStarts(record.health, service, adopted.weights, snapshot.members, nowMs)
           : record.health;
-      record.health = updateServiceHealth(before, rules, snapshot.members, snapshot.sorry, nowMs);
+      record.health = updateServiceHealth(record.restored ?? before, rules, snapshot.members, snapshot.sorry, nowMs);
+      record.restored = undefined;
       record.rating = rateService(record.health, rules, snapshot.members);
       for (const event of listServiceChanges(service, rules, before, record.health)) {
         changes.push(event);

@@ -1,5 +1,5 @@
 /**
- * Stores the active configuration (config.json), the VRRP process's part of it, and the last one known to work
+ * Stores the active configuration (config.json), the VRRP process's part of it, and the last confirmed one
  * (last-good.json).
  */
 
@@ -49,7 +49,7 @@ export class ConfigStore {
     const lastGood = this.#lastGood.read();
     const problem = this.#current.readProblem;
     if (problem === null) {
-      this.#saveVrrpPart(current ?? null);
+      this.saveVrrpPart(current ?? null);
       // Fill the cache now, so that the first change does not wait for it.
       for (const service of current?.config.services ?? []) serializeService(service);
       return { stored: current ?? null, error: null };
@@ -64,15 +64,16 @@ export class ConfigStore {
    */
   save(stored: StoredConfig | null): void {
     this.#current.writeOrThrow(stored ?? undefined);
-    this.#saveVrrpPart(stored);
+    this.saveVrrpPart(stored);
   }
 
-  /** Saves a configuration that was applied successfully as last-good.json. */
+  /** Saves a configuration that was applied and confirmed as last-good.json. */
   saveLastGood(stored: StoredConfig): void {
     this.#lastGood.write(stored);
   }
 
-  #saveVrrpPart(stored: StoredConfig | null): void {
+  /** Call this after config.json was replaced in another way. */
+  saveVrrpPart(stored: StoredConfig | null): void {
     try {
       writeVrrpConfig(this.#runtime.fs, this.#path, stored);
     } catch (error) {

@@ -14,6 +14,7 @@ export interface AgentView {
   readonly wallMs: number;
   /** The active configuration, which may still be rolled back. */
   readonly stored: StoredConfig | null;
+  readonly isOnTrial: boolean;
   readonly checks: {
     readonly awaitsFirstResults: boolean;
     /** Whether there are checks, and none of them passes. */
@@ -48,8 +49,10 @@ export interface AgentView {
     readonly doubts: ReadonlyMap<string, Doubt>;
   };
   readonly peers: {
-    /** The configuration that the peers are told about: the last one that was activated without errors. */
-    readonly confirmed: StoredConfig | null;
+    /** The last configuration that was activated without errors. */
+    readonly activated: StoredConfig | null;
+    /** The generation that the peers are told. During a trial, it is that of the confirmed configuration. */
+    readonly toldGeneration: number;
     /** Empty without a peer sync key, because no peer could be heard. */
     readonly all: readonly Peer[];
     /** The peers whose overrides or blocks differ from those of this director. */
@@ -73,6 +76,6 @@ export interface Doubt {
 
 /** Returns a view that stays at this moment, for one decision. The supervisor's own view reads each part afresh. */
 export function takeSnapshot(view: AgentView): AgentView {
-  const { nowMs, wallMs, stored, checks, table, blocks, vrrp, peers, resync } = view;
-  return { nowMs, wallMs, stored, checks, table, blocks, vrrp, peers, resync };
+  const { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, vrrp, peers, resync } = view;
+  return { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, vrrp, peers, resync };
 }

@@ -100,7 +100,7 @@ function listOutdatedHolds(view: AgentView, obstacles: readonly Obstacle[], mayR
   const cause: Pick<Hold, 'reason' | 'isFault'> = removed
     ? { reason: `this director was removed from the configuration that ${removed.subject} runs`, isFault: true }
     : { reason };
-  const groups = listLocalGroups(peers.confirmed);
+  const groups = listLocalGroups(peers.activated);
   const held = groups.filter(({ members }) => removed || !members.some(({ name, ids }) => mayReplace(name, ids)));
   const instances = held.flatMap(({ members }) => members);
   const general = held.length === groups.length ? [null] : instances.map(({ name }) => name);

@@ -24,7 +24,7 @@ const DIRECTOR_TESTS = {
   'drains-unknown': ({ peers: { all, withOtherLists } }) =>
     withOtherLists.length > 0 || (all.length > 0 && all.every(({ lastMessage }) => lastMessage === null)),
   outdated: ({ peers }) => peers.outdated?.reason,
-  removed: ({ peers }) => findRemovingPeer(peers.confirmed?.generation ?? 0, peers.all)?.director,
+  removed: ({ peers }) => findRemovingPeer(peers.activated?.generation ?? 0, peers.all)?.director,
   resyncing: ({ resync }) => resync.isUnderWay,
 } satisfies Record<string, (view: AgentView) => boolean | string | undefined>;
 const DIRECTOR_KINDS = Object.keys(DIRECTOR_TESTS) as (keyof typeof DIRECTOR_TESTS)[];

@@ -84,6 +84,7 @@ function choosePreemption(
   if (!mayFail && !servesNothing && suspectedMs >= 2 * GRACE_INTERVALS * (reports[0]?.advertIntervalMs ?? 1))
     return { isPreempting: true };
   if (!group.preempts) return {};
+  if (view.isOnTrial) return { isNonPreempting: true };
   // The others preempt only after a failure of the MASTER, which cannot wait.
   const isPreferred = group.members.some(({ priority, speakers }) =>
     speakers.some((other) => other.priority < priority),

@@ -100,7 +100,7 @@ function keep({ peers, nowMs }: AgentView, { ids }: LocalInstance, before: Rival
 /** Both directors must come to opposite results, so this reads only what each tells the other. */
 function mustGiveWay(view: AgentView, instance: LocalInstance, isMaster: boolean, own: Standing, peer: Peer): boolean {
   const [other, { generation = 0, standings } = {}] = [readStanding(peer, instance.ids), peer.lastMessage ?? undefined];
-  const [ownGeneration, self] = [view.peers.confirmed?.generation ?? 0, view.stored?.self ?? ''];
+  const [ownGeneration, self] = [view.peers.toldGeneration, view.stored?.self ?? ''];
   if (!isMaster && instance.sharesNetwork) return !other.isLeaving;
   // An older release never concedes, and does not announce the VIPs again after this director has.
   if (standings === undefined) return instance.sharesNetwork && own.isUnproven && !isWorse(other, own);

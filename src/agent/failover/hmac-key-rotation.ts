@@ -86,10 +86,13 @@ export class KeyRotator {
 
   /**
    * Advances the rotation of the HMAC keys that sign VRRP advertisements. An instance starts signing with the new key
-   * once all directors have it, and later stops accepting the old key. Called periodically and for every message from
+   * once all directors have confirmed it, and later stops accepting the old key. Called periodically and for every message from
    * another director.
    */
   advance(): void {
+    const { view } = this.#options;
+    // A director that goes back must not have used the new key. Its peers wait too, because it reports the old generation.
+    if (view.isOnTrial || view.stored !== this.#stored) return;
     this.#update((name, state, instance) => {
       if (state === undefined) return startRotation(undefined, getHmacSettings(instance));
       if (!isSendingWantedKey(state))

@@ -113,10 +113,10 @@ export class IpvsController {
    * Applies a configuration.
    * @returns one message for each change that the kernel rejected
    */
-  configure(stored: StoredConfig | null): Promise<readonly string[]> {
+  configure(stored: StoredConfig | null, isReturn = false): Promise<readonly string[]> {
     return this.#loop.runExclusive(async () => {
       await this.#prepareLocalDelivery(stored);
-      this.#setConfig(stored, 'configuration');
+      this.#setConfig(stored, isReturn ? 'return' : 'configuration');
       return this.#reconcileAll('the configuration has changed');
     });
   }

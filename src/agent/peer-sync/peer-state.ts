@@ -27,6 +27,7 @@ export interface LocalState {
   readonly hash: string;
   readonly digest: string;
   readonly blockDigest: string;
+  readonly isOnTrial?: true;
 }
 
 /**
@@ -125,7 +126,9 @@ export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs
         `${formatSilentPeer(director)} for ${seconds} s; check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
       ];
     }
-    return lastMessage === null ? [] : describeConfigMismatch(director, lastMessage, local);
+    // A trial ends by itself, so the difference needs no operator yet.
+    if (lastMessage === null || lastMessage.isOnTrial || local.isOnTrial) return [];
+    return describeConfigMismatch(director, lastMessage, local);
   });
 }
 

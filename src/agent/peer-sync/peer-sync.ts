@@ -48,6 +48,8 @@ export class PeerSync {
   readonly #lastSentMs = new Map<string, number>();
   #startMs: number | null = null;
   #stored: StoredConfig | null = null;
+  /** The generation of the confirmed configuration while `#stored` is on trial. */
+  #confirmedGeneration: number | undefined;
   #self: PeerSyncEndpoint | undefined;
   #counter = 0;
   #cancelTimer = (): void => {};
@@ -77,9 +79,10 @@ export class PeerSync {
   }
 
   /** Switches to a new configuration and announces it to the peers immediately. */
-  configure(stored: StoredConfig | null): void {
+  configure(stored: StoredConfig | null, confirmedGeneration?: number): void {
     const endpoints = stored === null ? [] : listPeerSyncEndpoints(stored.config);
     this.#stored = stored;
+    this.#confirmedGeneration = confirmedGeneration;
     this.#formerPeers.clear();
     this.#self = endpoints.find(({ director }) => director === stored?.self);
     this.#receiver.setPeers(this.#self === undefined ? [] : endpoints.filter((endpoint) => endpoint !== this.#self));
@@ -99,7 +102,8 @@ export class PeerSync {
     const all = this.#transport.hasKey ? this.#receiver.peers : [];
     const nowMs = this.#options.clock.now();
     return {
-      confirmed: this.#stored,
+      activated: this.#stored,
+      toldGeneration: this.#toldGeneration,
       all,
       withOtherLists: all.filter((peer) => this.#lists.differsFrom(peer)),
       startedMs: this.#startMs,
@@ -172,6 +176,10 @@ export class PeerSync {
     return [...getPeerAlarms(this.#receiver.peers, this.#getLocalState(), sinceMs, nowMs), ...removed];
   }
 
+  get #toldGeneration(): number {
+    return this.#confirmedGeneration ?? this.#stored?.generation ?? 0;
+  }
+
   #tick(): void {
     const { clock } = this.#options;
     this.broadcast();
@@ -190,6 +198,7 @@ export class PeerSync {
       hash: this.#stored?.hash ?? '',
       digest: this.#lists.getDigest(this.#stored?.hash ?? ''),
       blockDigest: this.#options.blocks.digest,
+      ...(this.#confirmedGeneration !== undefined && { isOnTrial: true }),
     };
   }
 
@@ -215,6 +224,7 @@ export class PeerSync {
     const silentMs = this.#options.clock.now() - (heard?.atMs ?? this.#receiver.sinceMs);
     const message: PeerSyncMessage = {
       ...local,
+      generation: this.#toldGeneration,
       ...(namesOf === local.hash ? {} : { namesOf, digest: this.#lists.getDigest(namesOf) }),
       director: this.#stored?.self ?? '',
       startedAt: this.#startedAt,

@@ -12,6 +12,7 @@ const STATUS_BY_CODE = {
   unknown_announcement: 404,
   method_not_allowed: 405,
   stale_generation: 409,
+  no_trial: 409,
   unsafe_drain: 409,
   unsafe_block: 409,
   unsafe_withdrawal: 409,

@@ -46,6 +46,7 @@ export interface PeerSyncMessage {
   readonly startedAt: number;
   readonly counter: number;
   readonly sentAt: number;
+  /** During a trial, this is the generation of the confirmed configuration, so that no release counts as outdated. */
   readonly generation: number;
   readonly hash: string;
   /** A hash of all weight overrides that the sender has. Directors that have the same overrides send the same hash. */
@@ -70,6 +71,8 @@ export interface PeerSyncMessage {
   readonly isRecipientRemoved?: true;
   /** Set if the recipient's messages do not reach the sender. */
   readonly isRecipientUnheard?: true;
+  /** Set if the configuration with `hash` is on trial. */
+  readonly isOnTrial?: true;
   /** Set if the sender understands keyed configuration hashes (peer-sync/keyed-config-hash.ts). */
   readonly acceptsKeyedHashes?: true;
   /** A hash of the sender's blocks. It is absent if the sender's release cannot block clients. */
@@ -116,6 +119,8 @@ const PART_ANNOUNCED = 13;
 const PART_STANDINGS = 14;
 /** The type code of the optional message part that stands for `isRecipientUnheard`. */
 const PART_UNHEARD = 15;
+/** The type code of the optional message part that stands for `isOnTrial`. */
+const PART_TRIAL = 16;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
@@ -134,18 +139,23 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   for (const entry of message.entries) writer.bytes(encodeEntry(entry));
   if (message.degradedVips !== null) writeList(writer, PART_DEGRADED, PART_PACKED_DEGRADED, message.degradedVips);
   if (message.namesOf !== undefined) writePart(writer, PART_NAMES_OF, [message.namesOf]);
-  if (message.isRecipientRemoved) writePart(writer, PART_REMOVED, []);
-  if (message.acceptsKeyedHashes) writePart(writer, PART_KEYED_HASHES, []);
+  writeFlag(writer, PART_REMOVED, message.isRecipientRemoved);
+  writeFlag(writer, PART_KEYED_HASHES, message.acceptsKeyedHashes);
   if (message.blockDigest !== undefined) writePart(writer, PART_BLOCK_DIGEST, [message.blockDigest]);
   if (message.blocks !== undefined) writePart(writer, PART_BLOCKS, message.blocks);
   if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
-  if (message.isBusy) writePart(writer, PART_BUSY, []);
-  if (message.offersResync) writePart(writer, PART_RESYNC, []);
+  writeFlag(writer, PART_BUSY, message.isBusy);
+  writeFlag(writer, PART_RESYNC, message.offersResync);
   if (message.announcedVips !== undefined) writePacked(writer, PART_ANNOUNCED, message.announcedVips);
   if (message.standings !== undefined) writePacked(writer, PART_STANDINGS, formatStandings(message.standings));
-  if (message.isRecipientUnheard) writePart(writer, PART_UNHEARD, []);
+  writeFlag(writer, PART_UNHEARD, message.isRecipientUnheard);
+  writeFlag(writer, PART_TRIAL, message.isOnTrial);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
+}
+
+function writeFlag(writer: Writer, type: number, isSet: true | undefined): void {
+  if (isSet) writePart(writer, type, []);
 }
 
 function writeList(writer: Writer, plainType: number, packedType: number, addresses: readonly string[]): void {
@@ -221,6 +231,7 @@ type OptionalParts = Pick<
   | 'namesOf'
   | 'isRecipientRemoved'
   | 'isRecipientUnheard'
+  | 'isOnTrial'
   | 'acceptsKeyedHashes'
   | 'blockDigest'
   | 'blocks'
@@ -272,6 +283,7 @@ function readFlags(parts: ReadonlyMap<number, Uint8Array>): Partial<OptionalPart
   return {
     ...(parts.has(PART_REMOVED) && { isRecipientRemoved: true }),
     ...(parts.has(PART_UNHEARD) && { isRecipientUnheard: true }),
+    ...(parts.has(PART_TRIAL) && { isOnTrial: true }),
     ...(parts.has(PART_KEYED_HASHES) && { acceptsKeyedHashes: true }),
     ...(parts.has(PART_BUSY) && { isBusy: true }),
     ...(parts.has(PART_RESYNC) && { offersResync: true }),

@@ -40,3 +40,13 @@ export async function pollUntil<Value>(poll: Poll<Value>): Promise<Value> {
     await time.pause(intervalMs, signal);
   }
 }
+
+/** Returns the result of `work`, or that of `onLate` if it takes longer than `ms`. The work goes on. */
+export async function orLate<Value>(work: Promise<Value>, ms: number, onLate: () => Value): Promise<Value> {
+  const done = new AbortController();
+  try {
+    return await Promise.race([work, pause(ms, undefined, done).then(onLate)]);
+  } finally {
+    done.abort();
+  }
+}

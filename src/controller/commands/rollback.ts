@@ -5,7 +5,12 @@ import { listUnmanagedRealservers } from '../../model/config/unmanaged-realserve
 import { getEntryLabel } from '../cluster/history/cluster-history.ts';
 import type { HistoryEntry } from '../cluster/history/history-entry.ts';
 import type { RestoredTopology } from '../cluster/history/restore-topology.ts';
-import { findUnfinishedRollback, selectEntry, selectRollbackEntry } from '../cluster/history/select-entry.ts';
+import {
+  type ClusterHistory,
+  findUnfinishedRollback,
+  selectEntry,
+  selectRollbackEntry,
+} from '../cluster/history/select-entry.ts';
 import { listClusterChanges } from '../cluster/plan/cluster-changes.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -14,6 +19,7 @@ import { type ApplyOptions, addApplyOptions, applyCluster } from './apply/comman
 import { openCluster } from './context/load-cluster.ts';
 import { getTopologyPath } from './context/load-topology.ts';
 import { loadHistory, requireEntry, requireEntryLabels, restoreEntry } from './history/load-history.ts';
+import { listUndoneTrials } from './history/render.ts';
 import { formatTime } from './plan/render-cluster.ts';
 
 const HELP_TEXT = `
@@ -46,6 +52,7 @@ async function rollback(requested: string | undefined, options: ApplyOptions): P
   const topology = restoreEntry(history, entry);
   requireSecrets(topology, label, file);
   for (const note of describeTarget(entry, topology, label, file)) output.note(note);
+  if (requested === undefined) for (const note of describeLastUndo(history)) output.note(note);
   const cluster = await openCluster(options, { topology });
   const isContinued = findUnfinishedRollback(history) === label;
   const exitCode = await applyCluster(cluster, options, output, { saved: null, restores: label, isContinued });
@@ -55,6 +62,16 @@ async function rollback(requested: string | undefined, options: ApplyOptions): P
       `${file} now differs from the cluster, so the next lvsctl apply would undo this rollback; correct the file (lvsctl history diff ${label} lists the differences)`,
     );
   return exitCode;
+}
+
+/** After a failed apply, an operator may want to undo a change that the agent has undone already. */
+function describeLastUndo(history: ClusterHistory): string[] {
+  const [last] = listUndoneTrials(history);
+  if (last === undefined || last.undoneAt < (history.entries.at(-1)?.appliedAt ?? '')) return [];
+  if (last.generation <= (history.entries.at(-1)?.generation ?? 0)) return [];
+  return [
+    `the last change was already undone on ${last.director} at ${formatTime(last.undoneAt)} UTC, so this rollback goes back further`,
+  ];
 }
 
 function requireSecrets({ missingSecrets }: RestoredTopology, label: string, file: string): void {

@@ -88,6 +88,17 @@ const drainSettingsState = z.object({
   persistent: z.array(z.object({ service: z.string(), timeoutMs: z.number(), netmask: z.number().int() })),
 });
 
+const configIdentity = z.object({ generation: z.number().int(), hash: z.string() });
+
+export const undoneTrial = z.object({
+  ...configIdentity.shape,
+  restored: configIdentity,
+  at: z.number(),
+  cause: openEnum(['requested', 'expired', 'rebooted', 'takeover', 'worse', 'fault']),
+  /** The cause as a clause. */
+  reason: z.string(),
+});
+
 export const agentState = z.object({
   schema: z.literal(1),
   cluster: z.string(),
@@ -104,6 +115,10 @@ export const agentState = z.object({
     /** The reason why the last configuration was rejected or rolled back. null if there was no such error. */
     error: z.string().nullable(),
   }),
+  /** Present while `config` is on trial. The agent returns to `confirmed` at `until`, unless lvsctl renews the trial. */
+  trial: z.object({ confirmed: configIdentity, since: z.number(), until: z.number() }).optional(),
+  /** Present if `config` is active because a trial was undone. */
+  undoneTrial: undoneTrial.optional(),
   vrrp: z.object({
     /** Whether the VRRP process responds. */
     alive: z.boolean(),
@@ -216,6 +231,7 @@ export type TrackerState = z.infer<typeof trackerState>;
 export type ServiceState = z.infer<typeof serviceState>;
 export type DestinationState = z.infer<typeof destinationState>;
 export type ResyncState = z.infer<typeof resyncState>;
+export type UndoneTrial = z.infer<typeof undoneTrial>;
 export type HoldState = z.infer<typeof holdState>;
 export type OverrideState = z.infer<typeof overrideState>;
 export type PolicyState = z.infer<typeof policyState>;

@@ -5,10 +5,10 @@
 import type { AgentState } from './agent-state.ts';
 
 /**
- * `timed_weight` stands for `until` in `POST /v1/weight`, `config_changes` for `base` in `PUT /v1/config`, and
- * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`.
+ * `timed_weight` stands for `until` in `POST /v1/weight`, `config_changes` for `base` in `PUT /v1/config`,
+ * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`, and `trial` for the routes of a trial.
  */
-export const CAPABILITIES = ['timed_weight', 'config_changes', 'withdrawal'] as const;
+export const CAPABILITIES = ['timed_weight', 'config_changes', 'withdrawal', 'trial'] as const;
 
 export function hasCapability({ capabilities = [] }: AgentState, name: (typeof CAPABILITIES)[number]): boolean {
   return capabilities.includes(name);

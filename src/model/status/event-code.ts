@@ -68,6 +68,9 @@ export const EVENT_CODES = {
   'config.outdated_hold_released':
     'This director may become MASTER again, because it is no longer waiting for a newer configuration.',
   'config.rolled_back': 'A new configuration could not be applied and was rolled back.',
+  'config.trial_confirmed': 'A configuration that was on trial is now permanent.',
+  'config.trial_started': 'A new configuration is on trial. The agent undoes it unless lvsctl confirms it.',
+  'config.trial_undone': 'A trial ended without a confirmation, so the agent returned to its confirmed configuration.',
   'config.write_failed': 'The last good configuration could not be saved or restored.',
 
   'ipvs.blocks_failed':

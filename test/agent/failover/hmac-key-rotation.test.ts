@@ -25,11 +25,13 @@ let sent: ToVrrp[];
 /** Entries of the form `<director> <generation>` that the peers have reported. */
 let upToDatePeers: Set<string>;
 let formerAt: number | null;
+let stored: StoredConfig;
+let isOnTrial: boolean;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'lvs-protections-'));
   clock = new FakeClock(1_000_000);
-  [lines, sent, upToDatePeers, formerAt] = [[], [], new Set(), null];
+  [lines, sent, upToDatePeers, formerAt, isOnTrial] = [[], [], new Set(), null, false];
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -48,17 +50,18 @@ const createRotation = (): KeyRotator =>
       () => clock.wall(),
     ),
     view: createLiveView(() => ({
+      stored,
+      isOnTrial,
       peers: { all: [...upToDatePeers].map(toPeer) },
       vrrp: { instances: [{ name: 'public', hmac: { formerAt } }] },
     })),
     send: (message) => sent.push(message),
   });
-const config = (generation: number, vrrpInstance: InstanceConfig): StoredConfig => ({
-  generation,
-  hash: 'h',
-  self: 'a',
-  config: configuration([vrrpInstance]),
-});
+/** Returns a configuration, and makes it the active one. */
+const config = (generation: number, vrrpInstance: InstanceConfig): StoredConfig => {
+  stored = { generation, hash: 'h', self: 'a', config: configuration([vrrpInstance]) };
+  return stored;
+};
 const onDisk = () => readHmacState(fs, paths())?.['public'];
 const keyId = (): number | null | undefined => {
   const state = onDisk();
@@ -66,6 +69,18 @@ const keyId = (): number | null | undefined => {
 };
 
 describe('key change', () => {
+  it('keeps signing with the old key during a trial, although all peers have the new one', () => {
+    const rotation = createRotation();
+    rotation.configure(config(1, signed(1)));
+    rotation.configure(config(2, signed(2)));
+    [upToDatePeers, isOnTrial] = [new Set(['b 2', 'c 2']), true];
+    rotation.advance();
+    expect(keyId()).toBe(1);
+    isOnTrial = false;
+    rotation.advance();
+    expect(keyId()).toBe(2);
+  });
+
   it('signs with the new key once all peers have it, and retires the old key a minute later', () => {
     const rotation = createRotation();
     rotation.configure(config(1, signed(1)));

@@ -3,6 +3,7 @@
  * same format. This tests complete applies, in any sequence of topologies, without a machine.
  */
 
+import { AGENT_PATHS } from '../../../src/controller/host/desired/agent-units.ts';
 import type { DesiredHost } from '../../../src/controller/host/desired/desired-host.ts';
 import { toSysctlPath } from '../../../src/controller/host/facts/sysctls.ts';
 import type { Command, CommandArgument } from '../../../src/controller/transport/shell/command.ts';
@@ -91,7 +92,8 @@ export class SimulatedHost {
   }
 
   #perform({ name, commands }: { readonly name: string; readonly commands: readonly Command[] }): string {
-    this.log.push(`${this.name}: ${name}`);
+    const isConfirmation = JSON.stringify(commands).includes('POST /v1/trial/confirm');
+    this.log.push(`${this.name}: ${isConfirmation ? 'confirmation' : name}`);
     let printed = '';
     for (const command of commands) {
       printed += this.#do(command);
@@ -129,6 +131,7 @@ export class SimulatedHost {
   }
 
   #runFileCommand([program = '', ...rest]: readonly string[]): void {
+    if (program === 'sh' && rest.includes(AGENT_PATHS.confirmedConfig)) this.#keepConfirmed();
     if (program === 'mv') this.releases.add(rest.at(-1)?.split('/').at(-1) ?? '');
     if (program === 'rm') this.#removePaths(rest.slice(1));
     if (program === 'userdel' || program === 'useradd') this.hasScriptUser = program === 'useradd';
@@ -182,9 +185,36 @@ export class SimulatedHost {
       const before = this.state?.config.generation ?? 0;
       if (generation < before && !head.startsWith('PUT /v1/config/restore'))
         return `HTTP/1.1 409 Conflict\r\n\r\n{"error":"${generation} is older than ${before}"}`;
+      if (head.startsWith('PUT /v1/config/trial')) this.#keepConfirmed();
+      else this.files.delete(AGENT_PATHS.confirmedConfig);
       this.#configure(body);
-    } else this.#handlePost(head.split(' ')[1] ?? '', JSON.parse(body));
+    } else if (head.startsWith('POST /v1/trial/confirm')) {
+      if (JSON.parse(body).hash !== this.state?.config.hash) return 'HTTP/1.1 409 Conflict\r\n\r\n{"error":"no trial"}';
+      this.files.delete(AGENT_PATHS.confirmedConfig);
+      this.state = { ...this.state, trial: undefined };
+    } else if (head.startsWith('POST /v1/trial/undo')) this.undoTrial('requested', JSON.parse(body).reason);
+    else this.#handlePost(head.split(' ')[1] ?? '', JSON.parse(body));
     return 'HTTP/1.1 200 OK\r\n\r\n{}';
+  }
+
+  #keepConfirmed() {
+    const { config, confirmedConfig } = AGENT_PATHS;
+    if (this.files.has(config) && !this.files.has(confirmedConfig))
+      this.files.set(confirmedConfig, this.files.get(config));
+  }
+
+  undoTrial(cause, reason) {
+    if (this.state?.trial === undefined) return;
+    const [{ config, trial }, confirmed] = [this.state, this.files.get(AGENT_PATHS.confirmedConfig)];
+    this.files.delete(AGENT_PATHS.confirmedConfig);
+    this.#configure(confirmed);
+    this.state.undoneTrial = {
+      ...config,
+      restored: trial.confirmed,
+      at: this.log.push(`${this.name}: undo`),
+      cause,
+      reason,
+    };
   }
 
   #handlePost(path: string, { instance, owner, reason }: { instance: string; owner: string; reason: string }): void {
@@ -217,7 +247,11 @@ export class SimulatedHost {
     });
     this.holds = [...this.holds, ...JSON.parse(this.files.get('/var/lib/lvs-agent/holds.json') ?? '[]')];
     this.files.delete('/var/lib/lvs-agent/holds.json');
+    const confirmed = JSON.parse(this.files.get(AGENT_PATHS.confirmedConfig) ?? 'null');
     this.state = agentState({
+      ...(confirmed && {
+        trial: { confirmed: { generation: confirmed.generation, hash: confirmed.hash }, since: 1, until: 2 },
+      }),
       director: self,
       holds: this.holds,
       release: this.current ?? '',

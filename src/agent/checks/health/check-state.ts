@@ -42,6 +42,8 @@ export interface CheckState {
   readonly verdict: HealthStatus;
   /** Set if the realserver gets traffic while the status is `unknown` (`start: up`). */
   readonly startsUp?: true;
+  /** Set if the first result replaces the initial status, whatever `retries` and `rise` say. */
+  readonly isProvisional?: true;
   /** When the status last changed. */
   readonly sinceMs: number;
   /**
@@ -131,11 +133,12 @@ function getResultFields(result: ProbeResult): Partial<CheckState> {
 
 /** Returns how many consecutive probe results are needed to change the status. */
 function countResultsNeeded(
-  { verdict, falls, startsUp }: CheckState,
+  { verdict, falls, startsUp, isProvisional, ranMs }: CheckState,
   timing: CheckTiming,
   { ok }: ProbeResult,
   useDamping: boolean,
 ): number {
+  if (isProvisional && ranMs === undefined) return 1;
   if (verdict === 'unknown') return startsUp && !ok ? 1 + timing.retries : 1;
   return verdict === 'up' ? 1 + timing.retries : computeDampedRise(timing, useDamping ? falls : 0);
 }
@@ -147,4 +150,20 @@ function countResultsNeeded(
 export function combineStatuses(statuses: readonly HealthStatus[]): HealthStatus {
   if (statuses.includes('down')) return 'down';
   return statuses.includes('unknown') ? 'unknown' : 'up';
+}
+
+export type CombinedHealth = Pick<CheckState, 'verdict' | 'sinceMs' | 'weight'>;
+
+/**
+ * Returns the combined state of all checks of a destination. `sinceMs` is when the combined status last changed. If
+ * several checks set a weight, the lowest weight is used.
+ */
+export function combineStates(states: readonly CheckState[]): CombinedHealth {
+  const verdict = combineStatuses(states.map((state) => state.verdict));
+  const times = states.filter((state) => state.verdict === verdict).map(({ sinceMs }) => sinceMs);
+  // A destination that is down counts as down from the time when its first check failed. A destination that is up
+  // counts as up from the time when its last check recovered.
+  const sinceMs = times.length === 0 ? 0 : verdict === 'down' ? Math.min(...times) : Math.max(...times);
+  const weights = states.flatMap(({ weight }) => weight ?? []);
+  return { verdict, sinceMs, weight: weights.length === 0 ? null : Math.min(...weights) };
 }

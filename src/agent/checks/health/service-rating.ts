@@ -13,6 +13,8 @@ export interface ServiceRating {
   /** Whether the quorum is confirmed, and at least half of the undrained realservers are up. */
   readonly isWell: boolean;
   readonly isFailOpen: boolean;
+  /** The name and the error of one undrained realserver that fails a check. */
+  readonly failure: string | null;
   /** Whether the quorum is lost even with the realservers that fail-open keeps in service. */
   readonly isEmpty: boolean;
   /** How much later another director can notice the same change of a realserver. */
@@ -23,6 +25,7 @@ export const INACTIVE_RATING: ServiceRating = {
   quorum: 'inactive',
   isWell: false,
   isFailOpen: false,
+  failure: null,
   isEmpty: false,
   windowMs: 0,
 };
@@ -42,8 +45,10 @@ export function rateService(
   const ifLost = hasQuorum([...passing, ...recovering]) ? 'returning' : 'lost';
   const rated = quorum === 'down' ? ifLost : hasQuorum(passing) ? 'confirmed' : 'unconfirmed';
   const isFailOpen = failOpen.open !== null;
+  const failing = undrained.find(({ error }) => error !== null);
   return {
     quorum: rated,
+    failure: failing === undefined ? null : `${failing.name}: ${failing.error}`,
     isWell: rated === 'confirmed' && !isFailOpen && 2 * failOpen.up.size >= undrained.length,
     isFailOpen,
     isEmpty: servingQuorum === 'down',

@@ -1,23 +1,27 @@
 /**
- * Verifies an apply. Each updated director is a canary for the next one: if the change has made things worse there, the
- * updated directors get their previous configuration back. After the last stage, the whole cluster is verified.
+ * Verifies an apply. Each updated director is a canary for the next one, and has the configuration on trial until it has
+ * passed. If the change has made things worse there, the updated directors get their previous configuration back. After
+ * the last stage, the whole cluster is verified.
  */
 
+import { findPreviousService } from '../../../model/config/find-service.ts';
 import { formatCount } from '../../../model/input-limits.ts';
+import type { AgentState, UndoneTrial } from '../../../model/status/agent-state.ts';
+import { formatUndoneTrial } from '../../../model/status/trial.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
-import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { createHostFailure, HostError, toHostFailure } from '../host-failure.ts';
 import { type PathSample, SAMPLE_PATHS, samplePaths } from '../verify/path-sample.ts';
-import { findPreviousService, findRegressions } from '../verify/regressions.ts';
-import { hasCode } from '../verify/state-finding.ts';
+import { findRegressions } from '../verify/regressions.ts';
+import { createStateFinding, hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification, toReport } from '../verify/verdict.ts';
 import { type ClusterAccess, readDirectors, verifyCluster, verifyClusterPaths } from '../verify/verify-cluster.ts';
 import { type ApplyBaseline, describeChangedHosts, takeBaseline } from './baseline.ts';
-import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
+import { failHost, type HostRun, isDirector, type Run, reportActivity } from './execute-host-commands.ts';
 import { listJoiningInstances } from './join-instances.ts';
-import { removeAddedVips } from './prepare-realservers.ts';
-import { releaseRestoredBackups, restoreDirector } from './restore-directors.ts';
+import { confirmTrial, findUndoneTrial, setAgentState } from './trials.ts';
+import { undoChange } from './undo-change.ts';
 import { dependsOnUnprepared, findUnpreparedHosts } from './unprepared-hosts.ts';
 
 export interface ApplyVerification extends VerificationReport {
@@ -75,7 +79,12 @@ export class ApplyVerifier {
     });
   }
 
-  /** Verifies a director after its update. Returns false if the apply must stop. */
+  /** Whether each updated director is verified, so that it can have the configuration on trial until then. */
+  get verifiesCanaries(): boolean {
+    return this.#baseline !== null && !this.#isForced;
+  }
+
+  /** Verifies a director after its update, and confirms its trial. Returns false if the apply must stop. */
   async verifyCanary(run: Run, host: HostRun): Promise<boolean> {
     const baseline = this.#baseline;
     const director = host.target.wanted.host;
@@ -83,10 +92,36 @@ export class ApplyVerifier {
       return true;
     return this.#reportErrors(run, host, async () => {
       reportActivity(run, host, 'verifying the director');
-      const regressions = await this.#findRegressions(run, host, baseline);
-      if (regressions.length > 0) await this.#undoChange(run, host, baseline, regressions);
-      return regressions.length === 0;
+      const access = { ...this.access, awaited: [director] };
+      const verdict = await this.#findRegressions(run, host, access, baseline);
+      if (verdict.findings.length > 0) return this.#refuse(run, host, verdict);
+      if (getState(verdict.views, director)?.config.hash !== run.shared.configHash)
+        return this.#stopUnverified(run, host, verdict.views);
+      try {
+        await confirmTrial(run, host);
+        return true;
+      } catch (error) {
+        const views = await readDirectors(access);
+        if (findUndoneTrial(getState(views, director), run.shared.configHash) === undefined) throw error;
+        return this.#stopUnverified(run, host, views);
+      }
     });
+  }
+
+  /** A canary that cannot be read, or that no longer runs the new configuration, has not passed. */
+  async #stopUnverified(run: Run, host: HostRun, views: Verification['views']): Promise<false> {
+    const name = host.target.wanted.host;
+    const { state, silence } = views.find(({ director }) => director === name) ?? {};
+    const undone = findUndoneTrial(state, run.shared.configHash);
+    if (state) setAgentState(host, state);
+    if (undone !== undefined) return this.#stopAfterUndo(run, host, undone, views);
+    const cause = silence ?? 'it no longer runs the new configuration';
+    const hint = 'apply again when lvsctl status can read this director';
+    return failHost(
+      run,
+      host,
+      createHostFailure(name, `cannot verify the change, so it goes no further: ${cause}`, [hint]),
+    );
   }
 
   /**
@@ -108,6 +143,7 @@ export class ApplyVerifier {
       });
       const paths = await this.#verifyPaths(
         run,
+        this.access,
         views,
         views.flatMap(({ director, state }) => (state ? [director] : [])),
       );
@@ -125,33 +161,46 @@ export class ApplyVerifier {
     });
   }
 
-  async #findRegressions(run: Run, host: HostRun, baseline: ApplyBaseline): Promise<VerificationFinding[]> {
-    const { config } = this.access;
+  /** Finds none on a director that cannot be read or has gone back. */
+  async #findRegressions(
+    run: Run,
+    host: HostRun,
+    access: ClusterAccess,
+    baseline: ApplyBaseline,
+  ): Promise<Verification> {
+    const { config } = access;
     const director = host.target.wanted.host;
     const unprepared = findUnpreparedHosts(run);
     const heldInstances = [
       ...run.shared.pins.map(({ instance }) => instance),
       ...listJoiningInstances(host.facts.agent?.state),
     ];
+    const isUpdated = (views: Verification['views']) =>
+      getState(views, director)?.config.hash === run.shared.configHash;
     const judge = ({ findings, views }: Verification): VerificationFinding[] => {
+      if (!isUpdated(views)) return [];
       const unchanged = views.flatMap((view) =>
         view.state?.config.hash === run.shared.configHash ? [] : [view.director],
       );
       const relevant = findings.filter((finding) => !dependsOnUnprepared(config, finding, unprepared));
       return findRegressions(baseline, { director, config, unchanged, heldInstances }, relevant);
     };
-    const state = await verifyCluster(this.access, {
+    const state = await verifyCluster(access, {
       paths: false,
       awaitsChecksOn: director,
       isAwaited: (finding, { views }) =>
         finding.severity === 'not-verified'
-          ? finding.director === director
+          ? finding.director === director && isUpdated(views)
           : judge({ findings: [finding], views }).length > 0,
       onWait: ({ message }) => reportActivity(run, host, `verifying the director: ${message}`),
     });
     const regressions = judge(state);
-    if (regressions.length > 0) return regressions;
-    return judge({ ...state, findings: await this.#verifyPaths(run, state.views, [director]) });
+    if (regressions.length > 0 || !isUpdated(state.views)) return { ...state, findings: regressions };
+    const paths = await this.#verifyPaths(run, access, state.views, [director]);
+    const unanswered = paths.find(({ code }) => code === 'path.probe_unsupported');
+    if (unanswered !== undefined)
+      throw new HostError(director, `cannot verify the change, so it goes no further: ${unanswered.message}`);
+    return { ...state, findings: judge({ ...state, findings: paths }) };
   }
 
   /**
@@ -160,12 +209,13 @@ export class ApplyVerifier {
    */
   async #verifyPaths(
     run: Run,
+    access: ClusterAccess,
     views: Verification['views'],
     directors: readonly string[],
   ): Promise<VerificationFinding[]> {
     if (this.access.config.services.length === 0) return [];
     const describeConditions = (director: string): string => {
-      const state = views.find((view) => view.director === director)?.state;
+      const state = getState(views, director);
       const hosts = run.hosts.filter(
         ({ target: { wanted } }) =>
           wanted.host === director || wanted.director === null || wanted.placed.vips.length > 0,
@@ -180,7 +230,7 @@ export class ApplyVerifier {
     const count = this.#sample?.tested ?? 0;
     for (const host of count > SAMPLE_PATHS ? run.hosts : [])
       if (untested.includes(host.target.wanted.host)) reportActivity(run, host, `testing ${formatCount(count)} paths`);
-    const findings = await verifyClusterPaths(this.access, { directors: untested, views }, this.#sample);
+    const findings = await verifyClusterPaths(access, { directors: untested, views }, this.#sample);
     for (const name of untested) {
       const own = findings.filter(({ director }) => director === name);
       this.#pathResults.set(name, { conditions: describeConditions(name), findings: own });
@@ -188,63 +238,34 @@ export class ApplyVerifier {
     return directors.flatMap((name) => this.#pathResults.get(name)?.findings ?? []);
   }
 
-  async #undoChange(
-    run: Run,
-    canary: HostRun,
-    baseline: ApplyBaseline,
-    regressions: readonly VerificationFinding[],
-  ): Promise<void> {
-    const findings = regressions.map((finding): VerificationFinding => ({ ...finding, severity: 'failure' }));
-    const restored: string[] = [];
-    this.#result = { ...toReport(findings), restored };
-    const { previous } = baseline;
-    const directors = run.hosts.filter(isDirector);
-    const updated = directors.filter(
-      ({ facts, changed }) =>
-        facts.agent?.state?.config.hash === run.shared.configHash &&
-        (changed > 0 || previous?.hash !== run.shared.configHash),
-    );
-    // The canary was updated last, so it is the one that may be serving clients.
-    for (const host of previous === null ? [] : new Set([canary, ...updated])) {
-      const factsBefore = this.#factsBefore.get(host) ?? host.facts;
-      if (previous === null || !(await restoreDirector(run, host, this.access.config, previous, factsBefore))) break;
-      restored.push(host.target.wanted.host);
+  /** Handles a canary whose agent has gone back by itself. */
+  async #stopAfterUndo(run: Run, host: HostRun, undone: UndoneTrial, views: Verification['views']): Promise<false> {
+    const { cause, reason } = undone;
+    const director = host.target.wanted.host;
+    if (cause === 'worse' || cause === 'fault') {
+      const finding = createStateFinding('state.trial_undone', { director }, `${director}: ${reason}`);
+      return this.#refuse(run, host, { findings: [finding], views }, cause === 'fault');
     }
-    const isUndone = restored.length === new Set([canary, ...updated]).size;
-    if (isUndone) await releaseRestoredBackups(run, directors);
-    if (isUndone && findings.some((finding) => hasCode(finding, 'state.address_conflict')))
-      await this.#removeAddedVips(run);
-    if (isUndone) await this.#waitForRecovery(baseline, restored);
-    const outcome = isUndone
-      ? 'the previous configuration was restored'
-      : 'the previous configuration could NOT be restored';
+    host.trial = undefined;
+    const hint = 'lvsctl status shows the cluster; apply again when it is healthy';
+    return failHost(run, host, createHostFailure(director, formatUndoneTrial(undone), [hint]));
+  }
+
+  async #refuse(run: Run, canary: HostRun, regressions: Verification, isFault = false): Promise<false> {
+    const findings = regressions.findings.map((finding): VerificationFinding => ({ ...finding, severity: 'failure' }));
+    const reason = `the change made things worse: ${findings[0]?.message}`;
+    const hasConflict = isFault || findings.some((finding) => hasCode(finding, 'state.address_conflict'));
+    const change = { canary, factsBefore: this.#factsBefore, views: regressions.views, reason, hasConflict };
+    this.#result = { ...toReport(findings), restored: [] };
+    if (this.#baseline === null) return false;
+    const { restored, left } = await undoChange(run, this.access, { ...change, baseline: this.#baseline });
+    this.#result = { ...toReport(findings), restored };
+    const outcome = left.length === 0 ? 'was restored' : `could NOT be restored on ${left.join(' and ')}`;
     const failure = createHostFailure(
       canary.target.wanted.host,
-      `${outcome} after the change made things worse: ${findings[0]?.message}`,
+      `the previous configuration ${outcome} after ${reason}`,
     );
-    failHost(run, canary, { ...failure, kind: isUndone ? 'policy' : 'failed' });
-  }
-
-  async #removeAddedVips(run: Run): Promise<void> {
-    const realservers = [...this.#factsBefore].filter(([host]) => !isDirector(host) && host.changed > 0);
-    await Promise.all(realservers.map(([host, before]) => removeAddedVips(run, host, before)));
-  }
-
-  /** Waits until the checks that the change has broken pass again, so that the restored directors can take over. */
-  async #waitForRecovery({ config, findings }: ApplyBaseline, restored: readonly string[]): Promise<void> {
-    const wasBroken = ({ code, service }: VerificationFinding): boolean =>
-      findings.some(
-        (before) =>
-          before.code === code && before.service === service && hasCode(before, 'state.no_healthy_realserver'),
-      );
-    await verifyCluster(
-      { ...this.access, config },
-      {
-        paths: false,
-        awaitsRecovery: true,
-        isAwaited: (finding) => restored.includes(finding.director ?? '') && !wasBroken(finding),
-      },
-    );
+    return failHost(run, canary, { ...failure, kind: left.length === 0 ? 'policy' : 'failed' });
   }
 
   /** Records a lost connection or an interruption as a failure of the host. */
@@ -263,6 +284,6 @@ export class ApplyVerifier {
   }
 }
 
-function isDirector({ target }: HostRun): boolean {
-  return target.wanted.director !== null;
+function getState(views: Verification['views'], director: string): AgentState | null {
+  return views.find((view) => view.director === director)?.state ?? null;
 }

@@ -1,7 +1,7 @@
 /**
  * Retires the directors that have left the topology, and then applies a plan in stages:
  * 1. Realservers get their new settings, while the agent release is uploaded to all directors.
- * 2. Directors are updated one at a time.
+ * 2. Directors are updated one at a time, each on trial until it is verified (trials.ts).
  * 3. Realservers get their routes for NAT replies, once a director has the gateway address.
  * 4. Old settings are removed from realservers, when no director sends traffic that needs them. Realservers that
  * have left the topology are cleaned up.
@@ -20,6 +20,7 @@ import { buildHostContext } from '../plan/plan.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { cleanUpRemovedRealservers } from '../removed-hosts/clean-up-realservers.ts';
 import { retireRemovedDirectors } from '../removed-hosts/retire-directors.ts';
+import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
 import type { ApplyVerifier } from './apply-verifier.ts';
 import { switchDefaultRoute } from './default-route.ts';
 import { withExchangeKey } from './distribute-peer-sync-key.ts';
@@ -29,7 +30,8 @@ import { awaitJoin, guardAnnouncements, isJoining, sortJoinersLast } from './gua
 import { prepareJoins } from './join-instances.ts';
 import { findNewInstances, moveToPreferredDirectors } from './move-to-preferred-master.ts';
 import { prepareRealserver } from './prepare-realservers.ts';
-import { applyDirector, sortDirectorsForApply } from './update-directors.ts';
+import { canGoBack, findUndoneTrial, withTrial } from './trials.ts';
+import { applyDirector, hasDirectorChanges, sortDirectorsForApply } from './update-directors.ts';
 import { stageReleases } from './upload-agent-release.ts';
 import { waitForAgents } from './wait-for-agents.ts';
 
@@ -102,7 +104,7 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
     ],
     ['default routes', () => runInParallel(others, (host) => switchDefaultRoute(run, host))],
     ['hand-over', () => moveToPreferredDirectors(run, directors, createdInstances)],
-    ['clean-up', () => cleanUp(run, directors, others, verifier.access.time ?? SYSTEM_POLL_CLOCK)],
+    ['clean-up', () => cleanUp(run, directors, others, verifier.access)],
     ['removed realservers', () => cleanUpRemovedRealservers(run, directors)],
     ['verification', () => verifier.verifyResult(run, selected, scope !== undefined)],
   ];
@@ -116,7 +118,8 @@ export async function applyHosts(initialRun: Run, verifier: ApplyVerifier, scope
 }
 
 function hasPendingChanges({ shared }: Run, { target, facts }: HostRun): boolean {
-  return planHostChanges(target.wanted, facts, buildHostContext(facts, shared)).changes.length > 0;
+  const { changes, steps } = planHostChanges(target.wanted, facts, buildHostContext(facts, shared));
+  return changes.length + steps.length > 0;
 }
 
 function updateDirectors(run: Run, hosts: readonly HostRun[], verifier: ApplyVerifier): Promise<boolean> {
@@ -128,12 +131,23 @@ async function updateDirector(run: Run, host: HostRun, verifier: ApplyVerifier):
   const joins = isJoining(verifier.access.config, host);
   if (!(await guardAnnouncements(run, host, verifier.access))) return false;
   if (!(await prepareJoins(run, host, verifier.access))) return false;
+  const isTrial = verifier.verifiesCanaries && canGoBack(run, host);
+  const update = (own: Run): Promise<boolean> => applyAndVerify(own, host, verifier);
+  if (!(await (isTrial ? withTrial(run, host, update) : update(run)))) return false;
+  // The director has kept the settings that it would have needed for going back.
+  if (isTrial && hasDirectorChanges(run, host) && !(await update(run))) return false;
+  return !joins || (await awaitJoin(run, host, verifier.access));
+}
+
+async function applyAndVerify(run: Run, host: HostRun, verifier: ApplyVerifier): Promise<boolean> {
+  const { isTrial: _, ...shared } = run.shared;
+  const findUndoneAt = () => findUndoneTrial(host.facts.agent?.state, shared.configHash)?.at;
+  const earlierAt = findUndoneAt();
   const isReady = await applyDirector(run, host);
   // The new configuration may be the reason why the director is not ready. It must then be undone.
-  const runsNewConfig =
-    host.failure?.kind === 'failed' && host.facts.agent?.state?.config.hash === run.shared.configHash;
-  if (!(isReady || runsNewConfig) || !(await verifier.verifyCanary(run, host)) || !isReady) return false;
-  return !joins || (await awaitJoin(run, host, verifier.access));
+  const hasArrived = host.facts.agent?.state?.config.hash === shared.configHash || findUndoneAt() !== earlierAt;
+  if (!isReady && !(host.failure?.kind === 'failed' && hasArrived)) return false;
+  return (await verifier.verifyCanary({ ...run, shared }, host)) && isReady;
 }
 
 /**
@@ -166,14 +180,14 @@ async function runInSequence(
 }
 
 /**
- * Removes old settings from the hosts. The removal is skipped while a director is unavailable, because that director
- * may still send traffic according to the old configuration.
+ * Removes old settings from the hosts, but only if every director has confirmed the new configuration. Any other director
+ * may still send traffic according to the old one.
  */
 async function cleanUp(
   run: Run,
   directors: readonly HostRun[],
   others: readonly HostRun[],
-  time: PollClock,
+  access: ClusterAccess,
 ): Promise<boolean> {
   if (run.absent.length > 0) return true;
   const hostsWithRemovals = others.filter(({ target, facts }) =>
@@ -182,12 +196,23 @@ async function cleanUp(
   const directorsWithRemovals = directors.filter(
     ({ target: { wanted }, facts }) => keepDirectorSettingsInUse(wanted, facts) !== wanted,
   );
+  const pending = [...others.filter((host) => hasPendingChanges(run, host)), ...directorsWithRemovals];
+  if (pending.length === 0) return true;
+  const behind = (await readDirectors(access)).flatMap(({ director, state }) =>
+    state?.config.hash === run.shared.configHash && state.trial === undefined ? [] : director,
+  );
+  if (behind.length > 0) {
+    const names = pending.map(({ target }) => target.wanted.host).join(', ');
+    const message = `the old settings stay on ${names}, because ${behind.join(', ')} may still need them. Run lvsctl apply for all directors.`;
+    run.emit({ type: 'warning', message });
+    return true;
+  }
   if (
     hostsWithRemovals.length + directorsWithRemovals.length > 0 &&
-    !(await waitForRemovedRealservers(run, directors, time))
+    !(await waitForRemovedRealservers(run, directors, access.time ?? SYSTEM_POLL_CLOCK))
   )
     return false;
-  return runInParallel([...others, ...directorsWithRemovals], (host) =>
+  return runInParallel(pending, (host) =>
     convergeHost(run, host, host.target.wanted, { doing: 'removing old settings', done: 'removed old settings' }),
   );
 }

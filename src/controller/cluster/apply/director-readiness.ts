@@ -2,6 +2,7 @@
 
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
+import { formatUndoneTrial } from '../../../model/status/trial.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
@@ -10,6 +11,7 @@ import { verifyTable } from '../verify/service-state.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { ALLOW_VRRP_HINT, verifyMember } from '../verify/vrrp-state.ts';
 import { listJoiningInstances } from './join-instances.ts';
+import { findUndoneTrial } from './trials.ts';
 
 export type Readiness =
   | { readonly ready: true }
@@ -41,6 +43,8 @@ export function checkReadiness(
       final: true,
     };
   }
+  const undone = findUndoneTrial(state, configHash);
+  if (undone !== undefined) return { ready: false, why: formatUndoneTrial(undone), final: true };
   if (config.hash !== configHash) return notReady('the agent has not loaded the new configuration yet');
   if (release !== null && state.release !== release)
     return notReady(`the agent still runs release ${state.release.slice(0, 12)}`);

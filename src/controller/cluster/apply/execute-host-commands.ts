@@ -33,6 +33,12 @@ export interface HostRun {
   failure: HostFailure | null;
   /** The description of this host's activity that was last reported as progress. */
   activity: string;
+  /** Set from the start of a trial until its end is known. `confirming`: the confirmation may have arrived. */
+  trial?: 'open' | 'confirming' | undefined;
+}
+
+export function isDirector({ target }: HostRun): boolean {
+  return target.wanted.director !== null;
 }
 
 export interface Run {

@@ -39,10 +39,15 @@ export function sortDirectorsForApply(hosts: readonly HostRun[]): HostRun[] {
   return [...hosts].sort((a, b) => roles(a) - roles(b) || priority(b) - priority(a));
 }
 
+export function hasDirectorChanges({ shared }: Run, { target, facts }: HostRun): boolean {
+  const wanted = keepDirectorSettingsInUse(target.wanted, facts, shared.isTrial);
+  const { steps, changes } = planHostChanges(wanted, facts, buildHostContext(facts, shared));
+  return steps.length + changes.length > 0;
+}
+
 export async function applyDirector(run: Run, host: HostRun): Promise<boolean> {
-  const wanted = keepDirectorSettingsInUse(host.target.wanted, host.facts);
-  const before = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
-  if (before.steps.length === 0 && before.changes.length === 0) return true;
+  if (!hasDirectorChanges(run, host)) return true;
+  const wanted = keepDirectorSettingsInUse(host.target.wanted, host.facts, run.shared.isTrial);
   const faulty = listFaultyInstances(host.facts.agent);
   const action = { doing: 'configuring the director', done: 'configured the director' };
   if (!(await convergeHost(run, host, wanted, action))) return false;

@@ -1,5 +1,7 @@
 /** Reads and writes what a director has recorded: its configuration, its history and its change log. */
 import type { Config } from '../../../model/config/config.ts';
+import { type UndoneTrial, undoneTrial } from '../../../model/status/agent-state.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { Digest } from '../../host/desired/managed-file.ts';
 import { fileContentsFact } from '../../host/facts/file-contents.ts';
 import { runCommand } from '../../host/operations/host-operation-interface.ts';
@@ -23,6 +25,10 @@ import {
 export const HISTORY_FOLDER = '/var/lib/lvs-agent/history';
 
 const TIMEOUT_MS = 30_000;
+const ON_TRIAL = 'trial';
+const TRIALS_SCRIPT = `[ ! -e ${AGENT_PATHS.confirmedConfig} ] || echo ${ON_TRIAL}
+[ ! -e ${AGENT_PATHS.undoneTrials} ] || cat ${AGENT_PATHS.undoneTrials}
+:`;
 
 export interface RunningConfig {
   readonly generation: number;
@@ -42,6 +48,9 @@ export interface DirectorRecords<Entry extends HistoryHeader = HistoryHeader> {
   readonly hasUnreadableConfig: boolean;
   readonly entries: readonly Entry[];
   readonly unreadable: readonly { readonly file: string; readonly problem: string }[];
+  /** Whether `running` is on trial. This field and the next one are read only with the whole history. */
+  readonly isOnTrial?: boolean;
+  readonly undoneTrials?: readonly UndoneTrial[];
 }
 
 /**
@@ -92,15 +101,25 @@ export async function readFullRecords(
 ): Promise<DirectorRecords<HistoryEntry>> {
   const records = await readRecords(director, connection, digest);
   const names = records.entries.map(getEntryFileName);
-  const contents = await runScript(
-    director,
-    connection,
-    names.map((name) => ({ name: 'history', text: `cat ${quote(`${HISTORY_FOLDER}/${name}`)} 2>/dev/null\n:` })),
-  );
+  const [trials = '', ...contents] = await runScript(director, connection, [
+    { name: 'trials', text: TRIALS_SCRIPT },
+    ...names.map((name) => ({ name: 'history', text: `cat ${quote(`${HISTORY_FOLDER}/${name}`)} 2>/dev/null\n:` })),
+  ]);
   const { entries, unreadable } = splitEntries(
     names.map((name, at) => ({ name, entry: parseEntryFile(name, contents[at] ?? '', digest) })),
   );
-  return { ...records, entries, unreadable: [...records.unreadable, ...unreadable] };
+  return { ...records, ...parseTrials(trials), entries, unreadable: [...records.unreadable, ...unreadable] };
+}
+
+/** The agent reports a damaged file, and sets it aside. */
+function parseTrials(printed: string): Pick<DirectorRecords, 'isOnTrial' | 'undoneTrials'> {
+  const isOnTrial = printed.startsWith(ON_TRIAL);
+  try {
+    const listed: unknown[] = JSON.parse(printed.slice(isOnTrial ? ON_TRIAL.length : 0));
+    return { isOnTrial, undoneTrials: listed.flatMap((entry) => undoneTrial.safeParse(entry).data ?? []) };
+  } catch {
+    return { isOnTrial, undoneTrials: [] };
+  }
 }
 
 function splitEntries<Entry extends HistoryHeader>(

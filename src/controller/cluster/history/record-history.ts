@@ -54,7 +54,7 @@ async function saveUnrecordedConfigs(run: Run, directors: readonly HostRun[], re
   if (heads.every(({ running }) => running === null || findRunningEntry(stored, running) !== undefined)) return;
   const records = await readAll(run, directors, request);
   // A configuration that an interrupted run has left only on BACKUPs is not recorded until a later run completes it.
-  const history = buildHistory(records).filter(
+  const history = buildHistory(records.map((own) => (own.isOnTrial ? { ...own, running: null } : own))).filter(
     (entry) => !entry.standbyOnly || findRunningEntry(stored, entry) !== undefined,
   );
   await writeAll(run, directors, request, history, records);
@@ -82,9 +82,10 @@ function describeAppliedConfig(
   { config, topologyText, who, command, restores, version }: HistoryRequest,
   ended: RunOutcome,
 ): Omit<HistoryEntry, 'revision'> | null {
-  const updated = records.flatMap(({ director, running }) => {
+  const updated = records.flatMap(({ director, running, isOnTrial }) => {
     const state = directors.find(({ target }) => target.wanted.host === director)?.facts.agent?.state;
-    return running?.hash === configHash && state?.config.hash === configHash ? [{ director, running, state }] : [];
+    const isUpdated = running?.hash === configHash && state?.config.hash === configHash && !isOnTrial;
+    return isUpdated ? [{ director, running, state }] : [];
   });
   const [first] = updated;
   if (first === undefined) return null;

@@ -3,6 +3,7 @@
  * before it changes any host. Does no I/O.
  */
 
+import { getConfirmedConfig } from '../../../model/status/trial.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { ReleaseHashes } from '../../host/operations/agent-release.ts';
@@ -65,6 +66,7 @@ export interface ClusterContext {
   readonly generation: number;
   readonly exchange: OperationContext['exchange'];
   readonly pins: readonly Pin[];
+  readonly isTrial?: OperationContext['isTrial'];
   readonly firewall: FirewallMode;
   /** The hosts that have left the topology. Absent if the run does not look for them. */
   readonly removed?: RemovedHosts;
@@ -174,6 +176,7 @@ export function buildHostContext({ system }: HostFacts, shared: ClusterContext):
     generation,
     exchange,
     pinned: pins.length > 0,
+    isTrial: shared.isTrial,
     release: names?.hash ?? null,
     vrrpParts: names?.vrrpParts ?? null,
   };
@@ -188,7 +191,7 @@ function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releas
 /**
  * Chooses the generation (version number) of a configuration. Agents reject an older generation, so every change gets
  * the highest number on the directors plus one, even a rollback. An unchanged configuration keeps its number. The
- * controller does not store these numbers.
+ * controller does not store these numbers. A configuration that is on trial does not count.
  *
  * If a director cannot report its generation, the Unix time in seconds is used instead. That number is certain to be
  * higher than the unknown one.
@@ -201,7 +204,7 @@ export function chooseGeneration(
   nowSeconds: number,
 ): number {
   const known = snapshots.flatMap((snapshot) =>
-    'facts' in snapshot && snapshot.facts.agent?.state ? [snapshot.facts.agent.state.config] : [],
+    'facts' in snapshot && snapshot.facts.agent?.state ? [getConfirmedConfig(snapshot.facts.agent.state)] : [],
   );
   const newest = Math.max(0, ...known.map(({ generation }) => generation));
   const isUnchanged = known.some(({ generation, hash }) => generation === newest && hash === configHash);

@@ -3,6 +3,7 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import { formatStaleDrainAlarm } from '../../../model/status/drain.ts';
 import { formatHoldAlarm } from '../../../model/status/master-role-blocked-alarm.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/trial.ts';
 import { formatSilentPeer } from '../../../model/status/unresponsive-peer-alarm.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding, type StateCode } from './state-finding.ts';
@@ -28,7 +29,9 @@ export function verifyDirector(
   // A peer that runs keepalived has no agent that could be heard. All releases word this alarm the same.
   const expected = views.flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
   const errors = [config.error, ipvs.inSync ? ipvs.error : null].filter((error) => error !== null);
-  const newest = Math.max(...views.map((view) => view.state?.config.generation ?? 0));
+  const newest = Math.max(
+    ...views.map((view) => (view.state === null ? 0 : getConfirmedConfig(view.state).generation)),
+  );
   const outdated = `its configuration is outdated (generation ${config.generation}, another director has ${newest}); run lvsctl apply`;
   const syncFault = sync?.sends ? 'only sends' : sync?.hears ? 'only receives' : 'is off';
   const texts: [StateCode, readonly string[]][] = [
@@ -40,6 +43,7 @@ export function verifyDirector(
       ipvs.leaving.length === 0 ? [] : [`removed realservers are still draining: ${ipvs.leaving.join(', ')}`],
     ],
     ['state.config_outdated', config.generation < newest ? [outdated] : []],
+    ['state.config_on_trial', formatRunningTrial(state)],
     ['state.sync_off', sync === undefined || (sync.sends && sync.hears) ? [] : [`connection sync ${syncFault}`]],
   ];
   return texts.flatMap(([code, own]) =>

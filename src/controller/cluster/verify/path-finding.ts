@@ -1,6 +1,7 @@
 /** The codes of the path verification, and what its rules have in common. */
 import { type Address, getHostPrefix, isInNetwork } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { indexServices } from '../../../model/config/find-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -9,7 +10,7 @@ import type { VerificationFinding } from '../../../model/status/verification.ts'
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
 import type { HostAddress } from '../../host/facts/network.ts';
 import type { HostReader } from './path-host-reader.ts';
-import { indexServices, listServiceChecks } from './service-lookup.ts';
+import { listServiceChecks } from './service-lookup.ts';
 
 export type PathCode =
   | 'path.not_tested'

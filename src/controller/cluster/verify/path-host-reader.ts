@@ -5,6 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Fact } from '../../host/facts/host-fact-interface.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
+import { orLate } from '../poll-clock.ts';
 
 export interface HostReader {
   /** @throws Error if the host cannot be asked */
@@ -17,10 +18,17 @@ interface Batch {
 }
 
 const TIMEOUT_MS = 60_000;
+const [PATIENCE_MS, PATIENCE_PER_QUERY_MS] = [5_000, 150];
 /** Each query starts a process on the host. This limit bounds the time spent on a host with very many VIPs. */
 const MAX_QUESTIONS_PER_HOST = 300;
 
-export function createHostReader(connections: ReadonlyMap<string, Connection>, signal?: AbortSignal): HostReader {
+/** @param awaited - the hosts that get the whole timeout; by default all */
+export function createHostReader(
+  connections: ReadonlyMap<string, Connection>,
+  signal?: AbortSignal,
+  awaited?: readonly string[],
+): HostReader {
+  const late = new Set<string>();
   const answers = new Map<string, Map<string, Promise<unknown>>>();
   const batches = new Map<string, Batch>();
 
@@ -28,7 +36,14 @@ export function createHostReader(connections: ReadonlyMap<string, Connection>, s
     await setImmediate();
     batches.delete(host);
     const steps = scripts.map((text, index) => ({ name: `path ${index}`, text }));
-    const result = await connection.runScript(steps, { timeoutMs: TIMEOUT_MS, ...(signal ? { signal } : {}) });
+    const giveUp = (): never => {
+      late.add(host);
+      throw new Error(`${host} does not answer`);
+    };
+    if (late.has(host)) giveUp();
+    const running = connection.runScript(steps, { timeoutMs: TIMEOUT_MS, ...(signal ? { signal } : {}) });
+    const patienceMs = PATIENCE_MS + scripts.length * PATIENCE_PER_QUERY_MS;
+    const result = await ((awaited?.includes(host) ?? true) ? running : orLate(running, patienceMs, giveUp));
     if (result.failed !== null) throw new Error(`a command failed on ${host}: ${result.failed.stderr.slice(0, 200)}`);
     return result.steps.map(({ stdout }) => stdout);
   }

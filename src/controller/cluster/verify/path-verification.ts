@@ -35,6 +35,8 @@ export interface PathVerificationOptions {
   readonly omitted?: PathSample['omitted'];
   /** Set by a command that has changed nothing, so that the handshakes of the last minute describe the present. */
   readonly countsPastTraffic?: boolean;
+  /** The hosts to wait for. Any other host gives a `not-verified` finding if it answers late. The default is all. */
+  readonly awaited?: readonly string[] | undefined;
   readonly signal?: AbortSignal;
 }
 
@@ -43,7 +45,7 @@ export interface PathVerificationOptions {
  * @throws the reason of `signal`, and nothing else
  */
 export async function verifyPaths(options: PathVerificationOptions): Promise<VerificationFinding[]> {
-  const hosts = createHostReader(options.connections, options.signal);
+  const hosts = createHostReader(options.connections, options.signal, options.awaited);
   // All probes end before any route is looked up, because the agents loosen their source validation while they probe.
   const probed = await Promise.all(
     options.directors.map(async (director) => ({

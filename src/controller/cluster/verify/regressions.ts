@@ -4,13 +4,13 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { findPreviousService, indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { indexServices } from './service-lookup.ts';
 import { isComingUp } from './service-state.ts';
 import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
@@ -173,20 +173,6 @@ function findReferenceDirectors({ directors, views }: Baseline, director: string
     (name) => !views.find((view) => view.director === name)?.state?.waiting?.includes(service),
   );
   return active.includes(director) ? [director] : active;
-}
-
-/** Finds a service by its name or, if it was renamed, by an address and port on which it listens. */
-export function findPreviousService(
-  { services }: Pick<Config, 'services'>,
-  service: ServiceConfig,
-): ServiceConfig | undefined {
-  const listListeners = ({ listen }: ServiceConfig): string[] =>
-    listen.map(({ protocol, address, port }) => `${protocol} ${address} ${port}`);
-  const listeners = new Set(listListeners(service));
-  return (
-    indexServices(services).get(service.name) ??
-    services.find((other) => listListeners(other).some((listener) => listeners.has(listener)))
-  );
 }
 
 function findPreviousRealserver(

@@ -1,12 +1,6 @@
-/** Finds the parts of one service without a search, because a large cluster can have a finding for every service. */
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+/** Finds the checks of one service without a search, because a large cluster can have a finding for every service. */
 import { memoize } from '../../../model/memoize.ts';
 import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
-
-export const indexServices = memoize(
-  (services: readonly ServiceConfig[]): ReadonlyMap<string, ServiceConfig> =>
-    new Map(services.map((service) => [service.name, service])),
-);
 
 const indexChecks = memoize((checks: readonly CheckState[]) => Map.groupBy(checks, ({ service }) => service));
 

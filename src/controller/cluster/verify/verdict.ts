@@ -5,13 +5,14 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { listServedAddresses } from './external-vip-state.ts';
-import { indexServices, listServiceChecks } from './service-lookup.ts';
+import { listServiceChecks } from './service-lookup.ts';
 import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 

@@ -10,7 +10,7 @@ import type { VerificationFinding, VerificationReport } from '../../../model/sta
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, runNewChecks } from '../director-agent.ts';
 import { toHostFailure } from '../host-failure.ts';
-import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
+import { orLate, type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { toFinding } from './path-finding.ts';
 import { type PathSample, samplePaths } from './path-sample.ts';
 import { type PathVerificationOptions, selectPaths, verifyHandshakes, verifyPaths } from './path-verification.ts';
@@ -21,12 +21,16 @@ import { type Verification, verifyState } from './state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification } from './verdict.ts';
 
 const POLL_MS = 200;
+/** How much longer than the awaited directors another one may take to answer. */
+const PATIENCE_MS = 1_500;
 
 export interface ClusterAccess {
   readonly config: Config;
   /** The open connections to directors and realservers, by host name. A host without one is not verified. */
   readonly connections: ReadonlyMap<string, Connection>;
   readonly signal?: AbortSignal | undefined;
+  /** The hosts that a verdict is about. Any other host counts as unread if it answers late. @default all hosts */
+  readonly awaited?: readonly string[] | undefined;
   /** @default the system clock */
   readonly time?: PollClock | undefined;
   /** @default verifyPaths */
@@ -77,14 +81,14 @@ export async function verifyOutcome(
  * @param sample - by default, all paths of named realservers, or else a random sample
  */
 export async function verifyClusterPaths(
-  { config, connections, signal, testPaths = verifyPaths }: ClusterAccess,
+  { config, connections, signal, awaited, testPaths = verifyPaths }: ClusterAccess,
   scope: Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers' | 'views'>,
   sample?: PathSample,
 ): Promise<VerificationFinding[]> {
   if (scope.directors.length === 0) return [];
   const { omitted, tested, total } =
     sample ?? samplePaths(selectPaths(config.services, scope), () => scope.realservers !== undefined);
-  const options = { ...scope, connections, ...(signal ? { signal } : {}) };
+  const options = { ...scope, connections, awaited, ...(signal ? { signal } : {}) };
   if (tested === total) return testPaths(options);
   const message = `tested ${formatCount(tested)} of ${formatCount(total)} paths: ${sample ? 'all that the change can affect, and ' : ''}a random sample; lvsctl doctor tests all`;
   return [
@@ -132,17 +136,34 @@ function findChecksComingUp(views: readonly DirectorView[], director: string | u
   return view?.state?.checks.filter(isComingUp).map((check) => describeCheckComingUp(view.director, check)) ?? [];
 }
 
+/** The reads that have had no answer in time. Another read of that director would only wait behind them. */
+const lateReads = new WeakSet<Connection>();
+
 /** Reads the state of every director in the configuration. */
-export function readDirectors({ config, connections, signal }: ClusterAccess): Promise<DirectorView[]> {
+export function readDirectors(access: ClusterAccess, patienceMs = PATIENCE_MS): Promise<DirectorView[]> {
+  const { config, connections, signal, awaited } = access;
+  const isAwaited = (director: string): boolean => awaited?.includes(director) ?? true;
+  const reads = config.directors.map(({ name: director }) => {
+    const connection = connections.get(director);
+    const unread = (silence: string): DirectorView => ({ director, state: null, silence });
+    if (connection === undefined) return { view: unread('this run has no connection to it') };
+    const late = unread('it does not answer');
+    if (!isAwaited(director) && lateReads.has(connection)) return { view: late };
+    const view = createDirectorAgent(director, connection, signal)
+      .state()
+      .then(
+        (state): DirectorView => ({ director, state, silence: null }),
+        (error: unknown) => unread(toHostFailure(director, error).message.replace(`${director}: `, '')),
+      )
+      .finally(() => lateReads.delete(connection));
+    const giveUp = (): DirectorView => {
+      lateReads.add(connection);
+      return late;
+    };
+    return isAwaited(director) ? { view } : { view, giveUp };
+  });
+  const first = Promise.all(reads.map(({ view, giveUp }) => giveUp ?? view));
   return Promise.all(
-    config.directors.map(async ({ name: director }): Promise<DirectorView> => {
-      const connection = connections.get(director);
-      if (connection === undefined) return { director, state: null, silence: 'this run has no connection to it' };
-      try {
-        return { director, state: await createDirectorAgent(director, connection, signal).state(), silence: null };
-      } catch (error) {
-        return { director, state: null, silence: toHostFailure(director, error).message.replace(`${director}: `, '') };
-      }
-    }),
+    reads.map(({ view, giveUp }) => (giveUp ? first.then(() => orLate(view, patienceMs, giveUp)) : view)),
   );
 }

@@ -3,6 +3,7 @@
 import { Command } from 'commander';
 import { applyHosts } from '../../cluster/apply/apply.ts';
 import { type ApplyVerification, ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
+import { summarizeDirectors } from '../../cluster/apply/director-summary.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
 import { type HistoryRequest, withHistory } from '../../cluster/history/record-history.ts';
@@ -61,8 +62,8 @@ Examples:
   lvsctl apply topology.yaml --limit @failed     retry the hosts that failed in the last run
   lvsctl apply topology.yaml --yes --partial     apply even though a director is down
 
-Press Ctrl-C to stop after the current host, or twice to stop immediately. Completed changes are kept.
-Run apply again to continue.`;
+Press Ctrl-C to stop after the current host, or twice to stop immediately. Completed changes are kept, and a director
+that was not verified yet returns to its previous configuration. Run apply again to continue.`;
 
 export function applyCommand(): Command {
   const command = new Command('apply')
@@ -208,15 +209,20 @@ async function applyPlans(
   const absent = skippedDirectors.map(({ host }) => host);
   const { cluster } = snapshot.config;
   const why = `${nameApplyRun(history.restores)} of ${cluster}`;
-  const { run, ended, verification } = await runUnderLock(
-    { ...snapshot, why, absent, live: createHostsProgress },
+  const recheck = (now: ClusterSnapshot): void => {
+    snapshot.recheck?.(now);
+    const present = now.hostSnapshots.filter((own) => 'facts' in own && !absent.includes(own.target.wanted.host));
+    if (approvedPlans !== null) requireUnchangedPlan(approvedPlans, planHosts(present, now.shared));
+  };
+  const { run, ended, verification, directors } = await runUnderLock(
+    { ...snapshot, recheck, why, absent, live: createHostsProgress },
     output,
     async (lockedRun) => {
-      if (approvedPlans !== null) requireUnchangedPlan(approvedPlans, planRemainingChanges(lockedRun));
       const { config, connections, force } = snapshot;
       const verifier = new ApplyVerifier({ config, connections, signal: lockedRun.signal }, force);
       const outcome = await withHistory(lockedRun, history, () => applyHosts(lockedRun, verifier));
-      return { run: lockedRun, ended: outcome, verification: verifier.result };
+      const summaries = outcome === 'done' ? [] : await summarizeDirectors(lockedRun, verifier.access);
+      return { run: lockedRun, ended: outcome, verification: verifier.result, directors: summaries };
     },
   );
   const { hosts, shared } = run;
@@ -231,13 +237,14 @@ async function applyPlans(
     verification,
   }))
     output.note(note);
-  if (ended !== 'done') for (const note of formatRemainingHosts(planRemainingChanges(run))) output.note(note);
   // Use the current warnings, because those of the original plan may describe a fault that this run has repaired.
   const current = new Map(planRemainingChanges(run).map(({ host, warnings }) => [host, warnings]));
   printPlanProblems(
     plans.map((plan) => ({ ...plan, warnings: current.get(plan.host) ?? plan.warnings })),
     output,
   );
+  if (ended !== 'done')
+    for (const note of formatRemainingHosts(planRemainingChanges(run), directors)) output.note(note);
   const outcomes = plans.map(getPlanOutcome).filter((outcome) => outcome !== 'differences');
   return toExitCode([...outcomes, ...hosts.map(getHostOutcome), getRunOutcome(ended)]);
 }

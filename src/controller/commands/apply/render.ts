@@ -5,6 +5,7 @@
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
+import type { DirectorSummary } from '../../cluster/apply/director-summary.ts';
 import type { HostRun } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
 import type { HostPlan } from '../../cluster/plan/plan.ts';
@@ -34,15 +35,21 @@ export function formatFinalNotes({ ended, hosts, skipped, generation, verificati
     ...(absent.length === 0 ? [] : [formatAbsentDirectors(absent, generation)]),
     ...skipped.filter(({ unmanaged }) => unmanaged).map(formatUnmanagedDirector),
     ...(ended === 'done' ? [] : hosts.flatMap(formatHeldInstances)),
-    ...(ended === 'done' ? [] : [formatIncompleteApply(ended, verification)]),
+    ...(ended === 'done' ? [] : [formatIncompleteApply(ended, verification, hosts)]),
   ];
 }
 
-function formatIncompleteApply(ended: RunOutcome, verification: ApplyVerification | null): string {
+function formatIncompleteApply(
+  ended: RunOutcome,
+  verification: ApplyVerification | null,
+  hosts: readonly HostRun[],
+): string {
   if (verification === null || verification.passed)
     return `apply ${ended}: completed changes are kept; run lvsctl apply again to continue`;
   if (verification.restored.length === 0)
     return 'apply failed its verification: completed changes are kept; fix the cause, or undo the change with lvsctl rollback';
+  if (!hosts.some(({ failure }) => failure?.kind === 'policy'))
+    return `apply failed: the change made things worse, and was undone only on ${verification.restored.join(' and ')}. Correct the topology, and apply it again.`;
   return `apply refused: the change made things worse, and was undone on ${verification.restored.join(' and ')}. Correct the topology, or add --force to apply it anyway.`;
 }
 
@@ -61,16 +68,20 @@ function formatHeldInstances({ target, facts }: HostRun): string[] {
 }
 
 /**
- * Lists which hosts are up to date after an incomplete apply, and which are not. The lists are based on the latest
- * state that was read from each host.
+ * Lists which hosts are up to date after an incomplete apply and which are not, and says what each director runs. The
+ * lists are based on the latest state that was read from each host. A director that no longer answers is not up to date.
  */
-export function formatRemainingHosts(plans: readonly HostPlan[]): string[] {
+export function formatRemainingHosts(plans: readonly HostPlan[], directors: readonly DirectorSummary[]): string[] {
+  const unread = directors.flatMap(({ director, isRead }) => (isRead ? [] : director));
   const [done, pending] = [true, false].map((isDone) =>
-    plans.filter(({ changes }) => (changes.length === 0) === isDone).map(({ host }) => host),
+    plans
+      .filter(({ host, changes }) => (changes.length === 0 && !unread.includes(host)) === isDone)
+      .map(({ host }) => host),
   );
   return [
     ...(done && done.length > 0 ? [`up to date: ${done.join(', ')}`] : []),
     ...(pending && pending.length > 0 ? [`changes pending: ${pending.join(', ')}`] : []),
+    ...directors.map(({ text }) => text),
   ];
 }
 

@@ -2,6 +2,7 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
+import { undoAbandonedTrials } from '../../cluster/apply/trials.ts';
 import { createRedactor } from '../../cluster/find-secrets.ts';
 import { acquireLock } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
@@ -45,14 +46,13 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly interrupt?: Interrupt;
 }
 
-/** Locks all reachable directors, reads the state of the hosts again, and then runs `work`. */
+/** Locks all reachable directors, ends abandoned trials, reads the hosts again, and then runs `work`. */
 export async function runUnderLock<Result>(
   options: LockedRunOptions,
   output: Output,
   work: (run: Run) => Promise<Result>,
 ): Promise<Result> {
-  const { why, config, hostSnapshots, shared, absent, connect, lockWaitMs } = options;
-  const rebuild = options.rebuild ?? ((now) => ({ config, hostSnapshots: now, shared }));
+  const { why, config, hostSnapshots, absent, connect, lockWaitMs } = options;
   const present = hostSnapshots.flatMap((reading) => ('connection' in reading ? [reading] : []));
   const directors = present.filter(({ target }) => target.wanted.director !== null).map(({ connection }) => connection);
   const progress = createProgress(output, { live: options.live });
@@ -84,10 +84,7 @@ export async function runUnderLock<Result>(
   let ended = 'done';
   try {
     recordUnreadableHosts(hostSnapshots, journal);
-    const { x64, arm64 } = shared.releases;
-    const [release] = [x64, arm64].flatMap((item) => ('hash' in item ? [item.hash] : []));
-    const now = rebuild(await rereadHosts(hostSnapshots, release ?? null));
-    options.recheck?.(now);
+    const now = await readUnderLock(options, (host, what) => progress.doing(host, what));
     return await work({
       shared: now.shared,
       hosts: now.hostSnapshots.flatMap((reading) =>
@@ -116,6 +113,22 @@ export async function runUnderLock<Result>(
     endInterrupt();
     await lock.release();
   }
+}
+
+async function readUnderLock(
+  { config, hostSnapshots, shared, rebuild, recheck }: LockedRunOptions,
+  report: (host: string, what: string) => void,
+): Promise<ClusterSnapshot> {
+  const [release = null] = [shared.releases.x64, shared.releases.arm64].flatMap((item) =>
+    'hash' in item ? [item.hash] : [],
+  );
+  const read = async (): Promise<ClusterSnapshot> => {
+    const now = await rereadHosts(hostSnapshots, release);
+    return rebuild?.(now) ?? { config, hostSnapshots: now, shared };
+  };
+  const found = await read();
+  recheck?.(found);
+  return (await undoAbandonedTrials(found.hostSnapshots, report)) ? read() : found;
 }
 
 /** Marks each unreadable host as failed in the run history, so that `--limit @failed` selects it. */

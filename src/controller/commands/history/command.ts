@@ -12,7 +12,7 @@ import type { ClusterOptions } from '../context/load-cluster.ts';
 import { getTopologyPath } from '../context/load-topology.ts';
 import { formatChange } from '../plan/render-cluster.ts';
 import { loadHistory, requireEntry, requireEntryLabels, restoreEntry } from './load-history.ts';
-import { buildEntryDocument, formatHistory } from './render.ts';
+import { buildEntryDocument, formatHistory, formatUndoneTrials, listUndoneTrials } from './render.ts';
 
 const HELP_TEXT = `
 The directors keep the last ${MAX_ENTRIES} applied topologies, with secrets masked. \`lvsctl rollback\` restores one.
@@ -60,10 +60,12 @@ async function list(options: ClusterOptions): Promise<number> {
   const history = await loadHistory(options, output);
   const { cluster } = history.local.config;
   const entries = history.entries.map((entry) => buildEntryDocument(entry, history)).reverse();
+  const undoneTrials = listUndoneTrials(history);
   output.document({
     schema: 1,
     cluster,
     entries,
+    undoneTrials,
     unreadable: [
       ...history.failures.map(({ host, message }) => ({ director: host, file: null, problem: message })),
       ...history.directors.flatMap(({ director, unreadable }) => unreadable.map((file) => ({ director, ...file }))),
@@ -71,6 +73,7 @@ async function list(options: ClusterOptions): Promise<number> {
   });
   if (entries.length === 0) output.note(`the history of ${cluster} is empty`);
   else output.text(formatHistory(entries));
+  if (undoneTrials.length > 0) output.text(`\n${formatUndoneTrials(undoneTrials)}`);
   return EXIT.success;
 }
 

@@ -6,6 +6,7 @@
 import { formatExportCommand, listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
 import { ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
+import { type DirectorSummary, summarizeDirectors } from '../../cluster/apply/director-summary.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import type { ApplyPhase } from '../../cluster/apply/phases.ts';
 import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../cluster/apply/phases.ts';
@@ -123,11 +124,16 @@ async function runApplyTask(
       listConnections(snapshot.hostSnapshots).map((connection) => [connection.host.name, connection]),
     );
     const verifier = new ApplyVerifier({ config: snapshot.config, connections, signal: interrupt.signal }, force);
-    const results = await runLockedTask(lockRequest, output, predicted, (run) => {
+    const summaries: DirectorSummary[] = [];
+    const results = await runLockedTask(lockRequest, output, predicted, async (run) => {
       const work = () => applyPhase(run, verifier, part, hosts);
-      return part === 'directors' ? withHistory(run, history, work) : work();
+      if (part !== 'directors') return work();
+      const ended = await withHistory(run, history, work);
+      if (ended !== 'done') summaries.push(...(await summarizeDirectors(run, verifier.access)));
+      return ended;
     });
     if (verifier.result !== null) printVerification(verifier.result, output);
+    for (const { text } of summaries) output.note(text);
     return results;
   } finally {
     await closeHostConnections(snapshot.hostSnapshots);

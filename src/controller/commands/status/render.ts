@@ -17,6 +17,7 @@ import { formatResync } from '../../../model/status/resync.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
 import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
+import { formatRecentUndo } from '../../../model/status/trial.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { listAlarms } from '../../cluster/verify/select-findings.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
@@ -77,7 +78,11 @@ export function formatStatus(
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
     const rates = ratesByDirector.get(director);
     const ipvs = rates === undefined ? formatIpvsTable(state.ipvs.services) : formatRates(rates);
-    const notes = [...groupServiceLines(formatPolicyNotes(state)), ...(state.resync ?? []).map(formatResync)];
+    const notes = [
+      ...formatRecentUndo(state).map(sanitize),
+      ...groupServiceLines(formatPolicyNotes(state)),
+      ...(state.resync ?? []).map(formatResync),
+    ];
     return [[`${style.bold(director)} (${details})`, ipvs, ...notes].join('\n')];
   });
   const foreign = views.flatMap((view) =>

@@ -24,6 +24,10 @@ export const AGENT_PATHS = {
   command: '/usr/local/sbin/lvs-agent',
   config: '/var/lib/lvs-agent/config.json',
   replacedConfig: '/var/lib/lvs-agent/replaced-config.json',
+  /** The configuration to which the agent returns. It exists only during a trial (agent/config/trial-store.ts). */
+  confirmedConfig: '/var/lib/lvs-agent/confirmed.json',
+  trialTimes: '/run/lvs-agent/trial.json',
+  undoneTrials: '/var/lib/lvs-agent/undone-trials.json',
   exchangeKey: '/var/lib/lvs-agent/exchange.key',
   holds: '/var/lib/lvs-agent/holds.json',
   joining: '/var/lib/lvs-agent/joining.json',

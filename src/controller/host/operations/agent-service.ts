@@ -26,7 +26,7 @@ export const AGENT_STEP = 'agent';
  * Configures and starts the agent on a director.
  * - A running agent receives the configuration through its control socket. If the new configuration fails, the agent
  * returns to the last one that worked.
- * - An agent that has to be started or restarted reads the configuration from a file.
+ * - An agent that has to be started or restarted reads the configuration, and the start of a trial, from files.
  * - An upgrade reloads the separate VRRP process only if the program files of that process have changed.
  */
 export const agentOperation: Operation = {
@@ -54,14 +54,14 @@ export const agentOperation: Operation = {
     const { configText } = desired.director;
     const renderFile = (): string => renderAgentConfigFile(configText, context.configHash, context.generation);
     const commands: Command[] = [
-      ...(start && config !== null ? [...keepReplacedConfig(facts), writeConfigCommand(renderFile())] : []),
+      ...(start && config !== null ? [...keepReplacedConfig(facts), ...writeConfig(renderFile(), facts, context)] : []),
       ...(enabled ? [] : [runCommand('systemctl', 'enable', '--quiet', AGENT_UNIT)]),
       // Start the units with separate commands, lvs-vrrp first, so that VRRP advertisements do not wait for lvs-agent
       // to load.
       ...(vrrp === null ? [] : buildVrrpRestartCommands(vrrp.verb)),
       ...(start ? [runCommand('systemctl', start.verb, AGENT_UNIT)] : []),
       ...(!start && config !== null
-        ? [buildAgentRequest('PUT', '/v1/config', renderChangesFor(desired.host, facts, context) ?? renderFile())]
+        ? [sendConfig(renderChangesFor(desired.host, facts, context) ?? renderFile(), context)]
         : []),
     ];
     return toOperationResult(changes, commands, 'already running with this configuration');
@@ -91,8 +91,23 @@ export function renderChangesFor(
   return changes && renderConfigChanges(changes, self, generation);
 }
 
-function writeConfigCommand(content: string): Command {
-  return { kind: 'write', path: AGENT_PATHS.config, mode: 0o600, content: { secret: content } };
+function sendConfig(body: string, { isTrial }: OperationContext): Command {
+  return buildAgentRequest('PUT', isTrial ? '/v1/config/trial' : '/v1/config', body);
+}
+
+/** Links $1 as $2, unless $2 has the text $3. An interrupted run may have written $1 without the agent ever using it. */
+const KEEP_CONFIRMED_SCRIPT = '[ ! -f "$1" ] || grep -qsF "$3" "$2" || { rm -f "$2" && ln "$1" "$2"; }';
+
+function writeConfig(content: string, { agent }: HostFacts, { isTrial }: OperationContext): Command[] {
+  const { config, confirmedConfig, trialTimes } = AGENT_PATHS;
+  const write: Command = { kind: 'write', path: config, mode: 0o600, content: { secret: content } };
+  if (!isTrial) return agent?.current ? [write, { kind: 'remove', path: confirmedConfig }] : [write];
+  const hash = agent?.state ? (agent.state.trial?.confirmed ?? agent.state.config).hash : '';
+  return [
+    runCommand('sh', '-c', KEEP_CONFIRMED_SCRIPT, 'sh', config, confirmedConfig, hash),
+    { kind: 'write', path: trialTimes, mode: 0o600, content: '{}\n' },
+    write,
+  ];
 }
 
 /**
@@ -111,6 +126,8 @@ export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: st
 
 function findConfigChangeReason({ agent }: HostFacts, { configHash, generation }: OperationContext): string | null {
   if (!agent?.state) return `cannot read the agent's state: ${agent?.silence ?? 'unknown reason'}`;
+  if (agent.state.trial !== undefined)
+    return `generation ${agent.state.config.generation} is on trial and not confirmed`;
   if (agent.state.config.hash !== configHash) return 'the topology has changed';
   return agent.state.config.generation === generation
     ? null

@@ -76,10 +76,10 @@ export const configureBird: Operation = {
 export const restoreBird: Operation = {
   name: 'bird removal',
   done: 'restored the earlier configuration of BIRD',
-  decide({ director, shares }, { routingDaemon: bird }) {
+  decide({ director, shares }, { routingDaemon: bird }, { isTrial }) {
     const isOtherDirector = director === null && shares?.some(({ isDirector }) => isDirector);
     const isOwn = bird?.file === 'managed' || (bird?.file === 'unused' && bird.isTakenOver);
-    if (director?.bgp !== undefined || isOtherDirector || !isOwn) return { nothing: 'no BIRD to restore' };
+    if (director?.bgp !== undefined || isOtherDirector || !isOwn || isTrial) return { nothing: 'no BIRD to restore' };
     const change: Change = { sign: '-', what: `the BGP sessions in ${bird.path}`, why: 'no longer needed' };
     return toOperationResult([change], [runCommand(...toArgv(RESTORE_SCRIPT, bird.path), bird.file)], '');
   },

@@ -56,6 +56,8 @@ export interface OperationContext {
    * have incompatible VRRP settings.
    */
   readonly pinned: boolean;
+  /** Whether the agent gets its configuration on trial. Nothing that the previous one needs may be removed then. */
+  readonly isTrial?: boolean | undefined;
 }
 
 export interface Operation {

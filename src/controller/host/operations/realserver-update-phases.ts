@@ -44,10 +44,12 @@ export function buildReturnRouteState(desired: DesiredHost, facts: HostFacts): D
  * Keeps IP forwarding enabled on a director, because NAT realservers that are being removed still send replies through
  * it. A director that is also a realserver keeps its old VIPs and tunnels too, because the other directors still
  * forward connections to it.
+ * @param isTrial - keeps all old sysctls and firewall rules, because the agent may return to its previous configuration
  */
-export function keepDirectorSettingsInUse(desired: DesiredHost, facts: HostFacts): DesiredHost {
+export function keepDirectorSettingsInUse(desired: DesiredHost, facts: HostFacts, isTrial = false): DesiredHost {
   const addOnly = buildAddOnlyState(desired, facts);
   if (addOnly.placed.vips.length > desired.placed.vips.length) return addOnly;
+  if (isTrial) return { ...addOnly, placed: desired.placed };
   const keys: readonly string[] = Object.values(FORWARDING_SYSCTLS);
   const former = Object.entries(getObsoleteSysctls(desired, facts)).filter(([key]) => keys.includes(key));
   return former.length === 0 ? desired : { ...desired, sysctls: { ...Object.fromEntries(former), ...desired.sysctls } };

@@ -37,8 +37,10 @@ export const removeUnconfinedService: Operation = {
   decide(desired, facts, context) {
     const path = MANAGED_PATHS.unconfinedUnit;
     if (facts.files[path] === undefined) return { nothing: 'not installed' };
-    if (!listFileChanges(desired, facts, context).some((file) => file.path === path && file.after === null))
-      return { nothing: 'still needed' };
+    const isObsolete = listFileChanges(desired, facts, context).some(
+      (file) => file.path === path && file.after === null,
+    );
+    if (!isObsolete || context.isTrial) return { nothing: 'still needed' };
     const isGuarded = desired.director !== null && facts.agent?.state?.config.hash !== context.configHash;
     const script = isGuarded ? `${IS_STILL_NEEDED} || { ${REMOVE_SCRIPT}; }` : REMOVE_SCRIPT;
     return toOperationResult(

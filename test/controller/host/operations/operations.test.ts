@@ -412,6 +412,7 @@ const CASES: readonly Case[] = [
     expected: [
       KEEP_REPLACED_CONFIG,
       'write /var/lib/lvs-agent/config.json (mode 0600, ***)',
+      'rm -f /var/lib/lvs-agent/confirmed.json',
       'systemctl enable --quiet lvs-agent.service',
       'systemctl start lvs-agent.service',
     ],
@@ -482,6 +483,7 @@ const CASES: readonly Case[] = [
     expected: [
       KEEP_REPLACED_CONFIG,
       'write /var/lib/lvs-agent/config.json (mode 0600, ***)',
+      'rm -f /var/lib/lvs-agent/confirmed.json',
       'systemctl restart lvs-agent.service',
     ],
   },

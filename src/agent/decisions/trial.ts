@@ -1,0 +1,118 @@
+/**
+ * Decides whether a trial must end before its time, because clients need this director. As long as a peer serves them,
+ * lvsctl judges the trial: it can compare the directors and test the paths.
+ */
+import { toCanonicalJson } from '../../model/config/canonical-json.ts';
+import { findPreviousService } from '../../model/config/find-service.ts';
+import { selectDirectorConfig } from '../../model/config/per-director.ts';
+import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
+import { memoize } from '../../model/memoize.ts';
+import type { UndoCause } from '../config/active-config.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import { isInContact } from '../peer-sync/peer-state.ts';
+import type { AgentView } from './agent-view.ts';
+
+/** A change can put an instance into FAULT for a moment, for example while it gets another interface. */
+const FAULT_MS = 2_000;
+/** The owner of the addresses always preempts (RFC 9568 section 6.1). */
+const OWNER_PRIORITY = 255;
+
+/** What the rule has seen since just before the trial. */
+export interface TrialWatch {
+  /** The services that had their quorum before the trial. */
+  readonly healthy: ReadonlySet<string>;
+  /** The result of {@link listFaults} before the trial. */
+  readonly faults: readonly string[];
+  /** The VIPs whose instance has been MASTER or BACKUP. */
+  readonly working: ReadonlySet<string>;
+  /** The VIPs that another router has served while this director did not. */
+  readonly followed: ReadonlySet<string>;
+}
+
+/** @param announced - the first VIP of each announcement for which this director has a lease */
+export function watchTrial(view: AgentView, announced: readonly string[], before?: TrialWatch): TrialWatch {
+  const { instances } = view.vrrp;
+  const own = new Set([...announced, ...instances.filter(({ state }) => state === 'MASTER').flatMap(listRouterIds)]);
+  const heard = instances.filter(({ state, master }) => state === 'BACKUP' && master !== null).flatMap(listRouterIds);
+  const working = instances.filter(({ state }) => state === 'MASTER' || state === 'BACKUP').flatMap(listRouterIds);
+  return {
+    healthy: before?.healthy ?? new Set(listServices(view, 'confirmed', 'unconfirmed')),
+    faults: before?.faults ?? listFaults(view),
+    working: new Set([...(before?.working ?? []), ...working]),
+    followed: new Set([
+      ...(before?.followed ?? []),
+      ...[...heard, ...listPeerVips(view)].filter((vip) => !own.has(vip)),
+    ]),
+  };
+}
+
+/** Returns why the director must return to the confirmed configuration now, if it must. */
+export function findUndoCause(
+  view: AgentView,
+  announced: readonly string[],
+  confirmed: StoredConfig,
+  watch: TrialWatch,
+): UndoCause | undefined {
+  const peerVips = listPeerVips(view);
+  const masters = view.vrrp.instances.filter(({ state }) => state === 'MASTER');
+  const isNeeded = masters.length + announced.length > 0 || peerVips.size === 0;
+  const harm = (isNeeded ? findBrokenService(view, confirmed, watch) : undefined) ?? findFault(view, peerVips, watch);
+  if (harm !== undefined) return harm;
+  // An instance does not preempt during a trial (restraints.ts), so its MASTER has failed or has asked to be replaced.
+  const taken =
+    masters.find((own) => own.priority !== OWNER_PRIORITY && listRouterIds(own).some((id) => watch.followed.has(id)))
+      ?.name ?? announced.find((vip) => watch.followed.has(vip) && !peerVips.has(vip));
+  if (taken === undefined) return undefined;
+  // After a repair, the confirmed configuration would serve the clients worse.
+  const faults = new Set(listFaults(view));
+  if (watch.faults.some((fault) => !faults.has(fault))) return undefined;
+  return { cause: 'takeover', reason: `this director had to take over ${taken} before lvsctl had verified the change` };
+}
+
+const getOwnConfig = memoize(({ config, self }: StoredConfig) => selectDirectorConfig(config, self));
+
+function findBrokenService(
+  { stored, checks }: AgentView,
+  confirmed: StoredConfig,
+  { healthy }: TrialWatch,
+): UndoCause | undefined {
+  for (const service of stored?.config.services ?? []) {
+    const { quorum, failure } = checks.getRating(service.name);
+    if (quorum !== 'lost' || failure === null) continue;
+    const previous = findPreviousService(getOwnConfig(confirmed), service);
+    if (previous === undefined || !(healthy.has(previous.name) || healthy.has(service.name))) continue;
+    if (previous !== service && toCanonicalJson(previous) !== toCanonicalJson(service))
+      return { cause: 'worse', reason: `service ${service.name} lost its quorum (${failure})` };
+  }
+  return undefined;
+}
+
+/** Finds an instance that worked before, and that neither this director nor a peer can serve now. */
+function findFault({ vrrp, wallMs }: AgentView, peerVips: Set<string>, { working }: TrialWatch): UndoCause | undefined {
+  const instance = vrrp.instances.find((own) => {
+    if (own.state !== 'FAULT' || wallMs - own.since < FAULT_MS) return false;
+    const ids = listRouterIds(own);
+    const isPending = own.trackers?.some(({ state }) => state === 'unknown');
+    return !isPending && ids.some((id) => working.has(id)) && !ids.some((id) => peerVips.has(id));
+  });
+  return instance && { cause: 'fault', reason: `${instance.name} went to FAULT (${instance.cause})` };
+}
+
+function listPeerVips({ peers, nowMs }: AgentView): Set<string> {
+  const messages = peers.all.flatMap((peer) => (isInContact(peer, nowMs) && peer.lastMessage) || []);
+  return new Set(messages.flatMap(({ masters, announcedVips = [] }) => [...masters, ...announcedVips]));
+}
+
+function listServices({ stored, checks }: AgentView, ...quorums: string[]): string[] {
+  return (stored?.config.services ?? []).flatMap(({ name }) =>
+    quorums.includes(checks.getRating(name).quorum) ? name : [],
+  );
+}
+
+function listFaults(view: AgentView): string[] {
+  return [
+    ...listServices(view, 'lost').map((name) => `service ${name}`),
+    ...view.vrrp.instances.flatMap(({ name, state }) => (state === 'FAULT' ? `instance ${name}` : [])),
+    ...(view.table.errorsSinceMs === null ? [] : ['table']),
+  ];
+}

@@ -1,0 +1,47 @@
+/** Says what each director runs after an apply that has not finished. */
+import type { DirectorView } from '../../../model/status/status-tables.ts';
+import { formatRunningTrial, TRIAL_LIMIT_MS } from '../../../model/status/trial.ts';
+import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
+import type { HostRun, Run } from './execute-host-commands.ts';
+import { setAgentState } from './trials.ts';
+
+/** The state of a very large cluster takes about 2 s to read. */
+const PATIENCE_MS = 5_000;
+
+export interface DirectorSummary {
+  readonly director: string;
+  readonly isRead: boolean;
+  readonly text: string;
+}
+
+/** Reads the directors again, because an agent may have undone a trial since its facts were read. */
+export async function summarizeDirectors(run: Run, access: ClusterAccess): Promise<DirectorSummary[]> {
+  const views = await readDirectors({ ...access, signal: undefined, awaited: [] }, PATIENCE_MS);
+  return views.map((view) => {
+    const host = run.hosts.find(({ target }) => target.wanted.host === view.director);
+    if (host !== undefined && view.state !== null) setAgentState(host, view.state);
+    return { director: view.director, isRead: view.state !== null, text: describeDirector(run, view, host) };
+  });
+}
+
+function describeDirector(
+  { shared }: Run,
+  { director, state, silence }: DirectorView,
+  host: HostRun | undefined,
+): string {
+  if (state === null) return `${director} could not be read (${silence})${describeUnread(shared.generation, host)}`;
+  const [trial] = formatRunningTrial(state);
+  if (trial !== undefined) return `${director}: ${trial}`;
+  if (state.config.hash === '') return `${director} has no configuration`;
+  const verb = state.config.hash === shared.configHash ? 'has' : 'does not have';
+  return `${director} runs generation ${state.config.generation}, which ${verb} this change`;
+}
+
+function describeUnread(generation: number, host: HostRun | undefined): string {
+  if (host?.trial === 'confirming')
+    return `; it keeps generation ${generation} if the confirmation has reached it, and otherwise returns to its previous configuration`;
+  if (host?.trial === 'open')
+    return `; generation ${generation} is not confirmed there, so its agent returns to its previous configuration within ${TRIAL_LIMIT_MS / 1000} s, or when it starts`;
+  const last = host?.facts.agent?.state?.config.generation;
+  return last === undefined ? '' : `; it ran generation ${last} when it last answered`;
+}

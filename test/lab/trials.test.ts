@@ -1,0 +1,244 @@
+/** Tests that a change undoes itself if lvsctl or a director dies before it is confirmed. All timers are the defaults. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
+import { lvsctl, situationPath, topologyPath } from './cluster-commands.ts';
+import { labForTests } from './lab-for-tests.ts';
+import { requireSuccess } from './layout-commands.ts';
+import { startLvsctl } from './lvsctl-process.ts';
+import { LONG, WAIT } from './resync/commands.ts';
+import { readState, URLS, waitUntilReady } from './resync/steps.ts';
+import { DIRECTORS, URL, waitForNextHops } from './scale-out/steps.ts';
+import { withoutFailedRequests } from './steady-load.ts';
+import { applyToCanary, expectBackupReturns, killAtCanary, listWeights } from './trial-steps.ts';
+
+/** The master-down interval is 3.6 s. The rest is for a request that was on its way, and for the neighbours' ARP caches. */
+const TAKEOVER_MS = 4_200;
+const folder = mkdtempSync(join(tmpdir(), 'lvsctl-trials-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function writeTopology(name, text) {
+  writeFileSync(join(folder, `${name}.yaml`), text);
+  return join(folder, `${name}.yaml`);
+}
+
+const withTypo = (text) => text.replaceAll('/index.html', '/idnex.html');
+const getLastLines = ({ stderr }, count) => stderr.trimEnd().split('\n').slice(-count);
+const cutOff = (lab, director) =>
+  Promise.all(['front', 'back', 'mgmt'].map((network) => cutLink(lab, director, network)));
+
+/** @returns the result of `work`, and for each URL the time from the first failed request to the last one */
+async function measureOutages(lab, urls, work) {
+  const loads = urls.map((url) => startRequests(lab, url, { intervalMs: 50, timeoutMs: 900, freshSource: true }));
+  try {
+    for (const load of loads) await load.until(({ succeeded }) => succeeded > 20, 30_000);
+    const result = await work();
+    const doneMs = Date.now();
+    for (const load of loads) await load.until(({ lastSuccessMs }) => lastSuccessMs > doneMs + 2_000, 30_000);
+    const starts = loads.map(({ failures }) => failures.map(({ startedMs }) => startedMs));
+    const outagesMs = starts.map((own) => (own.length === 0 ? 0 : Math.max(...own) - Math.min(...own)));
+    console.log(`failed requests: ${starts.map(({ length }) => length)}, within ${outagesMs.map(Math.round)} ms`);
+    return { result, outagesMs };
+  } finally {
+    await Promise.all(loads.map((load) => load.stop()));
+  }
+}
+
+describe('with VRRP, in DR and NAT', () => {
+  const lab = labForTests({ fresh: true });
+  const urls = Object.values(URLS);
+  const text = readFileSync(situationPath('resync/dr-and-nat'), 'utf8')
+    .replace(/^check_defaults.*\n/m, '')
+    .replaceAll('scheduler: rr', '$&, fail_open: false');
+  const [good, bad] = [writeTopology('good', text), writeTopology('bad', withTypo(text))];
+  const run = async (...args) => requireSuccess(await lvsctl(lab(), args));
+  const readConfig = async (director) => (await readState(lab(), director)).config;
+
+  async function restoreRoles() {
+    await heal(lab());
+    await waitUntilReady(lab(), 'lb1');
+    await run('failover', '--back', '-t', good);
+    await waitUntilReady(lab(), 'lb2');
+  }
+
+  beforeAll(async () => {
+    const older = writeTopology('older', text.replace('rip: 10.77.2.21', '$&, weight: 2'));
+    await execa(await buildReleasedLvsctl('0.17.0'), ['apply', older, '--yes', '-i', lab().paths.inventory]);
+  }, 900_000);
+
+  it('undoes a typo that came with the upgrade from 0.17.0, and then upgrades without a loss', LONG, async () => {
+    const held = urls.map((url) => startLongLivedConnections(lab(), url, { connections: 20, freshSource: true }));
+    for (const load of held) await load.until(({ held: open }) => open.length === 20, 30_000);
+    await withoutFailedRequests(lab(), urls, async () => {
+      await expectBackupReturns(lab(), { good, bad, master: 'lb1', backup: 'lb2' });
+      expect((await readState(lab(), 'lb1')).version).toBe('0.17.0');
+      await run('apply', good, '--yes');
+    });
+    expect(await Promise.all(held.map(async (load) => (await load.stop()).cutConnections))).toEqual([0, 0]);
+    await run('plan', good);
+  });
+
+  it('returns the BACKUP to its configuration when lvsctl is killed, and shows that', LONG, async () => {
+    await withoutFailedRequests(lab(), urls, () =>
+      expectBackupReturns(lab(), { good, bad, master: 'lb1', backup: 'lb2' }),
+    );
+    const undone = 'the trial of generation 3 was undone, and generation 2 was restored: lvsctl neither confirmed it';
+    expect(await run('status', good)).toContain(undone);
+    expect(await run('events', '-t', good)).toContain(undone);
+    expect(await run('history', good)).toMatch(/^3 .* lb2 +2 +lvsctl neither confirmed it/m);
+  });
+
+  it(
+    'stops before the MASTER when the canary loses power, and the canary boots with its old configuration',
+    LONG,
+    async () => {
+      const before = await readConfig('lb1');
+      const ended = await withoutFailedRequests(lab(), urls, async () => {
+        const running = await applyToCanary(lab(), bad);
+        await powerOff(lab(), 'lb2');
+        return running.ended;
+      });
+      console.log(ended.stderr);
+      expect([ended.exitCode, await readConfig('lb1')]).toEqual([2, before]);
+      expect(getLastLines(ended, 3)).toEqual([
+        'changes pending: lb1, lb2',
+        'lb1 runs generation 2, which does not have this change',
+        expect.stringMatching(/^lb2 could not be read .*generation 3 is not confirmed there/),
+      ]);
+      await powerOn(lab(), 'lb2');
+      await waitUntilReady(lab(), 'lb2');
+      expect(await readState(lab(), 'lb2')).toMatchObject({ config: before, undoneTrial: { cause: 'rebooted' } });
+    },
+  );
+
+  it('costs only the takeover when the MASTER is cut off during the verification', LONG, async () => {
+    const { result, outagesMs } = await measureOutages(lab(), urls, async () => {
+      const running = await applyToCanary(lab(), bad);
+      await cutOff(lab(), 'lb1');
+      return running.ended;
+    });
+    console.log(result.stderr);
+    expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
+    expect([result.exitCode, ...getLastLines(result, 2)]).toEqual([
+      2,
+      expect.stringMatching(/^lb1 could not be read .*it ran generation 2 when it last answered$/),
+      'lb2 runs generation 2, which does not have this change',
+    ]);
+    await restoreRoles();
+  });
+
+  it('costs only the takeover when lvsctl is dead and the BACKUP has no weights left', LONG, async () => {
+    const { outagesMs } = await measureOutages(lab(), urls, async () => {
+      await killAtCanary(lab(), bad);
+      await expect.poll(async () => listWeights(await readState(lab(), 'lb2')), WAIT).toEqual([0, 0, 0, 0]);
+      await cutOff(lab(), 'lb1');
+      await expect.poll(async () => (await readState(lab(), 'lb2')).undoneTrial?.cause, WAIT).toMatch(/worse|takeover/);
+    });
+    expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
+    await restoreRoles();
+  });
+
+  it('keeps a trial alive for as long as its verification takes', LONG, async () => {
+    const slow = writeTopology('slow', text.replaceAll('/index.html', '/idnex.html, retries: 2, retry_delay: 26s'));
+    expect((await lvsctl(lab(), ['apply', slow, '--yes'])).exitCode).toBe(3);
+    expect((await readState(lab(), 'lb2')).undoneTrial).toMatchObject({ cause: 'requested' });
+  });
+
+  it('fails no request if a good change is killed at any step, and the next apply completes it', {
+    timeout: 900_000,
+  }, async () => {
+    const withWeb3 = text.replace('realservers:\n', '$&  web3: { rip: 10.77.2.23, gateway: 10.77.2.1 }\n');
+    const killedAt = [];
+    await withoutFailedRequests(lab(), urls, async () => {
+      for (let step = 1; ; step++) {
+        const own = step % 2 === 1 ? withWeb3 : text;
+        const path = writeTopology('step', own.replaceAll('/index.html', `$&, timeout: ${3_000 + step}ms`));
+        const running = startLvsctl(lab(), ['apply', path, '--yes']);
+        const steps = new RegExp(`(^\\d\\d:\\d\\d:\\d\\d .*\\n(?:.*\\n)*?){${step}}`, 'm');
+        await running.waitForStderr(steps).then(
+          () => running.kill(),
+          () => {},
+        );
+        const { exitCode, stderr } = await running.ended;
+        killedAt.push(stderr.trimEnd().split('\n').at(-1));
+        await run('apply', path, '--yes');
+        await run('plan', path);
+        if (exitCode === 0) break;
+      }
+    });
+    console.log(killedAt.join('\n'));
+    for (const director of ['lb2', 'lb1']) expect(killedAt.join('\n')).toContain(`${director}: verifying the director`);
+  });
+
+  it('fails no request when the MASTER goes back from a good change', LONG, async () => {
+    const path = writeTopology('weights', text.replace('rip: 10.77.2.22', '$&, weight: 3'));
+    await run('apply', good, '--yes');
+    await withoutFailedRequests(lab(), urls, async () => {
+      const running = startLvsctl(lab(), ['apply', path, '--yes']);
+      await running.waitForStderr(/ lb1: configured the director/);
+      running.kill();
+      await expect.poll(async () => (await readState(lab(), 'lb1')).undoneTrial?.cause, WAIT).toBe('expired');
+      await run('apply', path, '--yes');
+    });
+    await run('plan', path);
+  });
+});
+
+describe('with BGP', () => {
+  const lab = labForTests({ scaleOut: true, fresh: true });
+  const text = readFileSync(topologyPath('bgp'), 'utf8').replace('    mode: dr\n', '$&    fail_open: false\n');
+  const [good, bad] = [writeTopology('bgp-good', text), writeTopology('bgp-bad', withTypo(text))];
+  const readGenerations = (directors) =>
+    Promise.all(directors.map(async (director) => (await readState(lab(), director)).config.generation));
+  const readCause = async () => (await readState(lab(), 'lb1'))?.undoneTrial?.cause;
+
+  beforeAll(async () => {
+    requireSuccess(await lvsctl(lab(), ['apply', good, '--yes']));
+  }, 900_000);
+
+  it('goes back as soon as the checks fail, when lvsctl is dead', LONG, async () => {
+    await waitForNextHops(lab(), DIRECTORS);
+    const { outagesMs } = await measureOutages(lab(), [URL], async () => {
+      await killAtCanary(lab(), bad);
+      await expect.poll(readCause, WAIT).toBe('worse');
+    });
+    expect(outagesMs[0]).toBeLessThan(2_000);
+    expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
+    await waitForNextHops(lab(), DIRECTORS);
+  });
+
+  it('undoes the change without waiting for a director that is cut off', LONG, async () => {
+    const { result } = await measureOutages(lab(), [URL], async () => {
+      const running = await applyToCanary(lab(), bad);
+      await cutOff(lab(), 'lb3');
+      return running.ended;
+    });
+    console.log(result.stderr);
+    expect([result.exitCode, await readCause()]).toEqual([3, 'worse']);
+    await heal(lab());
+    expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
+    await waitForNextHops(lab(), DIRECTORS);
+  });
+
+  it('stops when the canary loses power, and the canary boots with its old configuration', LONG, async () => {
+    const { result } = await measureOutages(lab(), [URL], async () => {
+      const running = await applyToCanary(lab(), bad);
+      await powerOff(lab(), 'lb1');
+      return running.ended;
+    });
+    expect([result.exitCode, ...getLastLines(result, 3)]).toEqual([
+      2,
+      expect.stringMatching(/^lb1 could not be read .*generation 2 is not confirmed there/),
+      'lb2 runs generation 1, which does not have this change',
+      'lb3 runs generation 1, which does not have this change',
+    ]);
+    await powerOn(lab(), 'lb1');
+    await waitForNextHops(lab(), DIRECTORS);
+    expect([await readCause(), await readGenerations(DIRECTORS)]).toEqual(['rebooted', [1, 1, 1]]);
+  });
+});
