@@ -108,11 +108,11 @@ describe('with VRRP, in DR and NAT', () => {
       expect(getLastLines(ended, 3)).toEqual([
         'changes pending: lb1, lb2',
         'lb1 runs generation 2, which does not have this change',
-        expect.stringMatching(/^lb2 could not be read .*generation 3 is not confirmed there/),
+        expect.stringMatching(/^lb2 could not be read; generation 3 is not confirmed there/),
       ]);
       await powerOn(lab(), 'lb2');
       await waitUntilReady(lab(), 'lb2');
-      expect(await readState(lab(), 'lb2')).toMatchObject({ config: before, undoneTrial: { cause: 'rebooted' } });
+      expect(await readState(lab(), 'lb2')).toMatchObject({ config: before, undoneTrial: { cause: 'restarted' } });
     },
   );
 
@@ -126,7 +126,7 @@ describe('with VRRP, in DR and NAT', () => {
     expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
     expect([result.exitCode, ...getLastLines(result, 2)]).toEqual([
       2,
-      expect.stringMatching(/^lb1 could not be read .*it ran generation 2 when it last answered$/),
+      expect.stringMatching(/^lb1 could not be read; it ran generation 2 when it last answered$/),
       'lb2 runs generation 2, which does not have this change',
     ]);
     await restoreRoles();
@@ -149,30 +149,26 @@ describe('with VRRP, in DR and NAT', () => {
     expect((await readState(lab(), 'lb2')).undoneTrial).toMatchObject({ cause: 'requested' });
   });
 
-  it('fails no request if a good change is killed at any step, and the next apply completes it', {
-    timeout: 900_000,
-  }, async () => {
+  it('fails no request if a good change is killed at any step, and the next apply completes it', LONG, async () => {
     const withWeb3 = text.replace('realservers:\n', '$&  web3: { rip: 10.77.2.23, gateway: 10.77.2.1 }\n');
-    const killedAt = [];
+    const onDirector = ['configuring the director', 'updated the agent', 'verifying the director', 'confirmed gen'];
+    const steps = [
+      'web3: set the sysctls',
+      ...['lb2', 'lb1'].flatMap((director) => onDirector.map((step) => `${director}: ${step}`)),
+      'web3: removing the settings',
+    ];
     await withoutFailedRequests(lab(), urls, async () => {
-      for (let step = 1; ; step++) {
-        const own = step % 2 === 1 ? withWeb3 : text;
-        const path = writeTopology('step', own.replaceAll('/index.html', `$&, timeout: ${3_000 + step}ms`));
+      for (const [index, step] of steps.entries()) {
+        const own = index % 2 === 0 ? withWeb3 : text;
+        const path = writeTopology('step', own.replaceAll('/index.html', `$&, timeout: ${3_001 + index}ms`));
         const running = startLvsctl(lab(), ['apply', path, '--yes']);
-        const steps = new RegExp(`(^\\d\\d:\\d\\d:\\d\\d .*\\n(?:.*\\n)*?){${step}}`, 'm');
-        await running.waitForStderr(steps).then(
-          () => running.kill(),
-          () => {},
-        );
-        const { exitCode, stderr } = await running.ended;
-        killedAt.push(stderr.trimEnd().split('\n').at(-1));
+        await running.waitForStderr(new RegExp(step));
+        running.kill();
+        await running.ended;
         await run('apply', path, '--yes');
         await run('plan', path);
-        if (exitCode === 0) break;
       }
     });
-    console.log(killedAt.join('\n'));
-    for (const director of ['lb2', 'lb1']) expect(killedAt.join('\n')).toContain(`${director}: verifying the director`);
   });
 
   it('fails no request when the MASTER goes back from a good change', LONG, async () => {
@@ -233,12 +229,12 @@ describe('with BGP', () => {
     });
     expect([result.exitCode, ...getLastLines(result, 3)]).toEqual([
       2,
-      expect.stringMatching(/^lb1 could not be read .*generation 2 is not confirmed there/),
+      expect.stringMatching(/^lb1 could not be read; generation 2 is not confirmed there/),
       'lb2 runs generation 1, which does not have this change',
       'lb3 runs generation 1, which does not have this change',
     ]);
     await powerOn(lab(), 'lb1');
     await waitForNextHops(lab(), DIRECTORS);
-    expect([await readCause(), await readGenerations(DIRECTORS)]).toEqual(['rebooted', [1, 1, 1]]);
+    expect([await readCause(), await readGenerations(DIRECTORS)]).toEqual(['restarted', [1, 1, 1]]);
   });
 });

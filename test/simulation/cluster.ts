@@ -8,7 +8,7 @@ import {
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
 import { Director } from './director.ts';
 import { Network, toSegment } from './network.ts';
-import { DEFAULT_SETTINGS, GATEWAY, loadConfig, REALSERVERS } from './topology.ts';
+import { CLOSED_PORT, DEFAULT_SETTINGS, GATEWAY, loadConfig, REALSERVERS } from './topology.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 export const TICK_MS = 500;
@@ -77,10 +77,11 @@ export class Cluster {
     );
   }
 
-  async probe(director, { address, timing }, sleep) {
+  async probe(director, { address, port, timing }, sleep) {
     const isReachable = this.network.connects(director.name, 'realservers', 'eth2');
     if (!isReachable) await sleep(timing.timeoutMs);
-    if (isReachable && this.works(director, toRealserver(address))) return { ok: true, latencyMs: 1 };
+    const isOpen = port !== CLOSED_PORT && this.works(director, toRealserver(address));
+    if (isReachable && isOpen) return { ok: true, latencyMs: 1 };
     return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
   }
 

@@ -132,6 +132,11 @@ export class Director {
     return this.supervisor !== undefined && this.processes.supervisor.state === 'running';
   }
 
+  /** Whether the configuration on disk has this hash. */
+  hasConfig(hash) {
+    return this.fs.readFileSync(CONFIG, 'utf8').includes(`"${hash}"`);
+  }
+
   /** Whether the kernel answers ARP for the address. */
   holds(address) {
     return this.#findAddresses(address).some(({ ifindex }) => ifindex !== 1);

@@ -190,7 +190,19 @@ export const FAULTS = {
     fields: { changesVrid: fc.constantFrom(false, true, true), count: fc.constantFrom(1, 1, 1, 2, 3) },
     describe: ({ changesVrid, count }) =>
       `only ${count} of the directors have a new ${changesVrid ? 'VRID' : 'weight'}`,
-    begin: ({ operator, changesVrid, count }) => operator.apply(changesVrid, count),
+    begin: ({ operator, changesVrid, count }) => operator.rollouts.apply({ changesVrid, count }),
+  },
+  trial: {
+    weight: 5,
+    fields: {
+      changesVrid: fc.constantFrom(false, false, true),
+      hasTypo: fc.boolean(),
+      requests: fc.constantFrom(1, 1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 12),
+    },
+    describe: ({ changesVrid, hasTypo, requests }) =>
+      `an apply of a new ${changesVrid ? 'VRID' : 'weight'}${hasTypo ? ' and a wrong check' : ''} dies after ${requests} requests`,
+    begin: ({ operator, changesVrid, hasTypo, requests }) =>
+      operator.rollouts.apply({ changesVrid, hasTypo, requests }),
   },
 };
 

@@ -1,12 +1,13 @@
 /** Sends the requests of lvsctl's commands to the agents, and remembers what they have confirmed. */
 import { HttpError } from '../../src/agent/runtime/http-error.ts';
 import type { Cluster } from './cluster.ts';
-import { loadConfig, VIP } from './topology.ts';
+import { Rollouts } from './rollout.ts';
+import { VIP } from './topology.ts';
 
 const RETRY_MS = 1_000;
 const OWNER = 'ops';
 
-/** For each kind of order: the requests that give and end it, and whether the agent has saved it. */
+/** For each kind of order: the requests that give and end it, and whether the agent has saved one that must last. */
 const ORDERS = {
   drain: {
     toRequest: (realserver, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [realserver] }],
@@ -22,7 +23,6 @@ const ORDERS = {
   },
   hold: {
     toRequest: (_name, isEnd) => [isEnd ? '/v1/release' : '/v1/hold', { forMs: 86_400_000 }],
-    isSaved: (state) => !state.alarms.join().includes('holds.json'),
   },
 };
 
@@ -32,14 +32,14 @@ export class Operator {
    * directors that have saved it.
    */
   readonly orders = new Set();
+  readonly rollouts: Rollouts;
   readonly #cluster: Cluster;
   #changedMs = -Infinity;
   #unanswered = 0;
-  #vrid = 51;
-  readonly #installed = new Map();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.rollouts = new Rollouts(cluster, (...request) => this.#ask(...request));
   }
 
   /** When a request last changed something, or may have. */
@@ -56,7 +56,7 @@ export class Operator {
     this.orders.add(order);
     for (const director of directors)
       void this.#ask(director, ...toRequest(subject, false)).then((isDone) => {
-        if (isDone && isSaved(director.supervisor.state())) order.confirmed.add(director);
+        if (isDone && isSaved?.(director.supervisor.state())) order.confirmed.add(director);
       });
     return async () => {
       order.isEnding = true;
@@ -79,43 +79,6 @@ export class Operator {
       const isSafe = (own) => own === master || cluster.exchanges(own, master) || cluster.forwards(own, VIP);
       if (cluster.directors.every(isSafe)) void this.#ask(master, '/v1/yield', { instance: 'public' });
     }
-  }
-
-  /**
-   * Begins an `apply`, which is interrupted after `count` directors.
-   * @returns a function that runs it again until all directors have the configuration
-   */
-  apply(changesVrid, count) {
-    const cluster = this.#cluster;
-    if (changesVrid) this.#vrid++;
-    const [stored, vrid] = [loadConfig(cluster.settings, cluster.stored.generation + 1, this.#vrid), this.#vrid];
-    cluster.stored = stored;
-    const listOutdated = () =>
-      cluster.directors
-        .filter((director) => this.#installed.get(director)?.stored !== stored)
-        .toSorted((one, other) => one.holds(VIP) - other.holds(VIP));
-    const installOn = async (directors) => {
-      for (const director of directors) if (cluster.stored === stored) await this.#install(director, stored, vrid);
-    };
-    void installOn(listOutdated().slice(0, count));
-    return async () => {
-      while (cluster.stored === stored && listOutdated().length > 0) await installOn(listOutdated()).then(this.#wait);
-      for (const director of cluster.directors)
-        while (cluster.stored === stored && !(await this.#ask(director, '/v1/release', { owner: 'lvsctl apply' })))
-          await this.#wait();
-    };
-  }
-
-  /** A BACKUP cannot hear the MASTER while their VRIDs differ, so `apply` holds it. */
-  async #install(director, stored, vrid) {
-    const { directors } = this.#cluster;
-    const hasOtherVrid = (own) => (this.#installed.get(own)?.vrid ?? 51) !== vrid;
-    const hold = { instance: 'public', owner: 'lvsctl apply', whileServed: [VIP], comes: true };
-    const isServed = directors.some((own) => own.holds(VIP));
-    const needsHold = isServed && !director.holds(VIP) && directors.some(hasOtherVrid);
-    if (needsHold && !(await this.#ask(director, '/v1/hold', hold))) return;
-    if (await this.#ask(director, '/v1/config', { ...stored, self: director.name }, 'PUT'))
-      this.#installed.set(director, { stored, vrid });
   }
 
   readonly #wait = () => this.#cluster.time.sleep(RETRY_MS);

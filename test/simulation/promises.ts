@@ -5,6 +5,10 @@
 import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 
+const TRIAL_LIMIT_MS = 60_000;
+/** The supervisor decides at least once a second. */
+const REACTION_MS = 2_000;
+
 /** The time bounds, with the formulas of the manual. */
 export function computeBounds({ instances, services }) {
   const masterDownMs = 4 * (instances[0]?.advertIntervalMs ?? 0);
@@ -64,6 +68,7 @@ export class Promises {
       this.#checkMoves(vip);
     }
     for (const order of this.#operator.orders) if (!order.isEnding) this.#checkOrder(order);
+    for (const [own, trial] of this.#operator.rollouts.trials) this.#checkTrial(own, trial);
     [this.#sinceMs, this.#nextSinceMs] = [this.#nextSinceMs, new Map()];
   }
 
@@ -190,6 +195,28 @@ export class Promises {
       if (confirmed.has(own)) this.#break(5, text);
       else if (kind !== 'withdrawal' && confirmed.values().some((other) => this.#cluster.exchanges(own, other)))
         this.#limit(this.bounds.agreeMs + 5_000, 5, text);
+    }
+  }
+
+  #checkTrial(own, trial) {
+    const cluster = this.#cluster;
+    const hasIt = own.hasConfig(trial.hash);
+    // Going back is a change of the configuration like any other.
+    if (trial.wasSeen && !hasIt) this.recordChange();
+    trial.wasSeen = hasIt;
+    if (trial.confirmation === 'answered' && !hasIt) this.#break(7, `${own.name} has lost its confirmed configuration`);
+    if (!hasIt || trial.confirmation !== undefined || !own.isRunning) return;
+    if (this.#lasts(`${own.name} has a trial`) > REACTION_MS && cluster.time.nowMs - trial.aliveMs > TRIAL_LIMIT_MS)
+      this.#break(7, `${own.name} stays on an unconfirmed configuration`);
+    if (trial.hasTypo && trial.wasAble) this.#checkRefusals(own);
+  }
+
+  #checkRefusals(own) {
+    const cluster = this.#cluster;
+    for (const [vip, [{ port }]] of cluster.vips) {
+      const text = `${own.name} refuses the clients of ${vip} because of an unconfirmed configuration`;
+      const isEmpty = cluster.claims(own, vip) && cluster.listWeighted(own, vip, port).length === 0;
+      if (isEmpty && this.#canServe(own, vip) && this.#lasts(text) > REACTION_MS) this.#break(7, text);
     }
   }
 

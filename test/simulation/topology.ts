@@ -19,20 +19,27 @@ export const DEFAULT_SETTINGS = {
 export const REALSERVERS = { web1: '10.9.1.21', web2: '10.9.1.22', web3: '10.9.1.23', api1: '10.9.1.24' };
 export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
 
+export const CLOSED_PORT = 8_080;
+
 const loaded = new Map();
 
 /** Generation 1 has VRID 51. Each later one has another weight for web1, and the given VRID. */
-export function loadConfig(settings, generation = 1, vrid = 51) {
-  const text = JSON.stringify(buildTopology(settings, generation, vrid));
-  if (!loaded.has(text)) loaded.set(text, storedConfig(text, { generation, hash: `hash-${generation}` }));
+export function loadConfig(settings, generation = 1, vrid = 51, hasTypo = false) {
+  const text = JSON.stringify(buildTopology(settings, generation, vrid, hasTypo));
+  const hash = `hash-${generation}${hasTypo ? '-typo' : ''}`;
+  if (!loaded.has(text)) loaded.set(text, storedConfig(text, { generation, hash }));
   return loaded.get(text);
 }
 
-function buildTopology(settings, generation, vrid) {
+function buildTopology(settings, generation, vrid, hasTypo) {
   const { kind, directors, failsOpen, hasFastChecks } = settings;
   const numbers = Array.from({ length: directors }, (_, index) => index + 1);
   const [isNat, vip] = [kind === 'sync-group', kind === 'bgp' ? ROUTED_VIP : VIP];
-  const service = { mode: isNat ? 'nat' : 'dr', checks: [{ tcp: 80 }], ...(!failsOpen && { fail_open: false }) };
+  const service = {
+    mode: isNat ? 'nat' : 'dr',
+    checks: [{ tcp: hasTypo ? CLOSED_PORT : 80 }],
+    ...(!failsOpen && { fail_open: false }),
+  };
   const realservers = Object.entries(REALSERVERS).map(([name, rip]) => [
     name,
     { rip, weight: name === 'web1' ? generation : 1, ...(isNat && { gateway: GATEWAY }) },

@@ -41,7 +41,10 @@ export type UndoCause = Pick<UndoneTrial, 'cause' | 'reason'>;
 export type InstallMode = 'permanent' | 'trial' | 'restore';
 
 export const EXPIRED: UndoCause = { cause: 'expired', reason: 'lvsctl neither confirmed it nor kept it alive' };
-const REBOOTED: UndoCause = { cause: 'rebooted', reason: 'the director rebooted before lvsctl confirmed it' };
+const RESTARTED: UndoCause = {
+  cause: 'restarted',
+  reason: 'the agent or the machine restarted before lvsctl confirmed it',
+};
 
 export class ActiveConfig {
   readonly #options: ActiveConfigOptions;
@@ -90,12 +93,13 @@ export class ActiveConfig {
   }
 
   /**
-   * Loads the configuration from disk at start-up and makes it the active one. A restart does not prolong a trial.
+   * Loads the configuration from disk at start-up and makes it the active one. A trial ends with a restart, because the
+   * agent no longer knows the state before it, and the new configuration may have caused a crash.
    * @returns whether it has undone a trial
    */
   load(): boolean {
     const { stored: loaded, error } = this.#store.load();
-    const [confirmed, times] = [this.#trials.readConfirmed(), this.#trials.times.read()];
+    const [confirmed, isTrialStart] = [this.#trials.readConfirmed(), this.#trials.takeStartMark()];
     const { lastUndone } = this.#trials;
     this.#error = error;
     this.#activate(loaded && upgradeConfig(loaded));
@@ -104,11 +108,13 @@ export class ActiveConfig {
       this.#endTrialFiles('active');
       return false;
     }
-    const isOver = times === undefined || error !== null || this.#options.clock.now() >= (times.untilMs ?? Infinity);
-    if (isOver) this.#returnTo(upgradeConfig(confirmed), times === undefined ? REBOOTED : EXPIRED);
-    else this.#setTrial({ ...this.#createTrial(upgradeConfig(confirmed)), ...times } as Trial);
-    if (!isOver && times.untilMs === undefined) this.#logTrialStart();
-    return isOver;
+    if (!isTrialStart || error !== null) {
+      this.#returnTo(upgradeConfig(confirmed), RESTARTED);
+      return true;
+    }
+    this.#trial = this.#createTrial(upgradeConfig(confirmed));
+    this.#logTrialStart();
+    return false;
   }
 
   /**
@@ -137,7 +143,7 @@ export class ActiveConfig {
   /** @throws HttpError if that configuration is not active */
   renew(hash: string): void {
     this.#requireActive(hash);
-    if (this.#trial !== null) this.#setTrial({ ...this.#trial, untilMs: this.#options.clock.now() + TRIAL_MS });
+    if (this.#trial !== null) this.#trial = { ...this.#trial, untilMs: this.#options.clock.now() + TRIAL_MS };
   }
 
   /** @throws HttpError if that configuration is not active; the I/O error */
@@ -167,7 +173,7 @@ export class ActiveConfig {
     const { journal, onTrial, onActivated } = this.#options;
     const [previous, trial] = [this.#saved, this.#trial];
     if (confirmed !== null && trial === null) onTrial();
-    if (confirmed !== null) this.#setTrial(this.#createTrial(confirmed));
+    if (confirmed !== null) this.#trial = this.#createTrial(confirmed);
     const problems = await this.#tryConfig(next, mode === 'restore');
     if (problems.length > 0) {
       this.#error = `configuration generation ${next.generation} was rolled back: ${problems.join('; ')}`;
@@ -252,11 +258,6 @@ export class ActiveConfig {
   #createTrial(confirmed: StoredConfig): Trial {
     const { clock } = this.#options;
     return { confirmed, since: clock.wall(), untilMs: clock.now() + TRIAL_MS };
-  }
-
-  #setTrial(trial: Trial): void {
-    this.#trial = trial;
-    this.#trials.times.write({ since: trial.since, untilMs: trial.untilMs });
   }
 
   #logTrialStart(): void {

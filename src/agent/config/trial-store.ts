@@ -1,6 +1,6 @@
 /**
  * The files of a trial. A trial runs while confirmed.json exists. That file is a second name of the earlier config.json,
- * so going back is a rename, which is atomic and needs no free disk space. lvsctl creates the same files if it starts the
+ * so going back is a rename, which is atomic and needs no free disk space. lvsctl creates it too if it starts the
  * agent with a new configuration.
  */
 import { dirname, join } from 'node:path';
@@ -19,18 +19,12 @@ const undoneSchema = z.array(
   z.object({ ...identity, restored: z.object(identity), at: timeSchema, cause: z.string(), reason: z.string() }),
 );
 
-/** `since` is in epoch ms, and `untilMs` is monotonic. lvsctl writes neither, because the agent may start late. */
-const timesSchema = z.partial(z.object({ since: timeSchema, untilMs: z.number() }));
-export type TrialTimes = z.infer<typeof timesSchema>;
-
 export interface TrialStoreOptions extends Runtime {
   readonly configPath: string;
   readonly runtimeFolder: string;
 }
 
 export class TrialStore {
-  /** The file is in /run, so a trial without it has not survived a reboot. */
-  readonly times: StateFile<TrialTimes>;
   readonly #options: TrialStoreOptions;
   readonly #confirmedPath: string;
   readonly #undoneFile: StateFile<readonly UndoneTrial[]>;
@@ -40,12 +34,6 @@ export class TrialStore {
     const folder = dirname(options.configPath);
     this.#options = options;
     this.#confirmedPath = join(folder, 'confirmed.json');
-    this.times = new StateFile(options, {
-      path: join(options.runtimeFolder, 'trial.json'),
-      name: 'trial',
-      schema: timesSchema,
-      consequence: 'a configuration that is on trial is undone',
-    });
     this.#undoneFile = new StateFile<readonly UndoneTrial[]>(options, {
       path: join(folder, 'undone-trials.json'),
       name: 'trials',
@@ -63,6 +51,15 @@ export class TrialStore {
   addUndone(trial: UndoneTrial): void {
     this.#undone = [...this.#undone, trial].slice(-MAX_UNDONE);
     this.#undoneFile.write(this.#undone);
+  }
+
+  /** Returns whether lvsctl has started this agent for a trial. Its mark in /run counts only once. */
+  takeStartMark(): boolean {
+    const { fs, runtimeFolder } = this.#options;
+    const path = join(runtimeFolder, 'trial');
+    const exists = fs.existsSync(path);
+    fs.rmSync(path, { force: true });
+    return exists;
   }
 
   readConfirmed(): StoredConfig | undefined {
@@ -91,13 +88,11 @@ export class TrialStore {
    */
   end(keeps: 'active' | 'confirmed'): void {
     const { fs, configPath } = this.#options;
-    if (fs.existsSync(this.#confirmedPath)) {
-      if (keeps === 'confirmed') fs.renameSync(this.#confirmedPath, configPath);
-      // A rename does nothing if both names belong to one file.
-      fs.rmSync(this.#confirmedPath, { force: true });
-      this.#syncFolder();
-    }
-    this.times.writeOrThrow(undefined);
+    if (!fs.existsSync(this.#confirmedPath)) return;
+    if (keeps === 'confirmed') fs.renameSync(this.#confirmedPath, configPath);
+    // A rename does nothing if both names belong to one file.
+    fs.rmSync(this.#confirmedPath, { force: true });
+    this.#syncFolder();
   }
 
   /** Without this, a power loss could undo a configuration that was confirmed. */

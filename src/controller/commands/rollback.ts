@@ -67,8 +67,7 @@ async function rollback(requested: string | undefined, options: ApplyOptions): P
 /** After a failed apply, an operator may want to undo a change that the agent has undone already. */
 function describeLastUndo(history: ClusterHistory): string[] {
   const [last] = listUndoneTrials(history);
-  if (last === undefined || last.undoneAt < (history.entries.at(-1)?.appliedAt ?? '')) return [];
-  if (last.generation <= (history.entries.at(-1)?.generation ?? 0)) return [];
+  if (last === undefined || last.generation <= (history.entries.at(-1)?.generation ?? 0)) return [];
   return [
     `the last change was already undone on ${last.director} at ${formatTime(last.undoneAt)} UTC, so this rollback goes back further`,
   ];

@@ -93,8 +93,8 @@ const configIdentity = z.object({ generation: z.number().int(), hash: z.string()
 export const undoneTrial = z.object({
   ...configIdentity.shape,
   restored: configIdentity,
-  at: z.number(),
-  cause: openEnum(['requested', 'expired', 'rebooted', 'takeover', 'worse', 'fault']),
+  at: z.number().min(0).max(8.64e15),
+  cause: openEnum(['requested', 'expired', 'restarted', 'takeover', 'worse', 'fault']),
   /** The cause as a clause. */
   reason: z.string(),
 });

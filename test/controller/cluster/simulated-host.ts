@@ -57,10 +57,20 @@ export class SimulatedHost {
     }
   }
 
+  #answer;
+
+  lose(isLost = true) {
+    this.#answer = isLost ? () => Promise.reject(new Error('the connection was lost')) : undefined;
+  }
+
+  hang() {
+    this.#answer = () => new Promise(() => {});
+  }
+
   connection(): Connection {
     return {
       host: { name: this.name } as Connection['host'],
-      runScript: async (steps, options) => this.#run(steps, options?.onStep),
+      runScript: async (steps, options) => this.#answer?.() ?? this.#run(steps, options?.onStep),
       upload: async (path) => {
         this.log.push(`${this.name}: upload ${path}`);
       },

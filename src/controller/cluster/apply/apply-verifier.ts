@@ -197,7 +197,9 @@ export class ApplyVerifier {
     const regressions = judge(state);
     if (regressions.length > 0 || !isUpdated(state.views)) return { ...state, findings: regressions };
     const paths = await this.#verifyPaths(run, access, state.views, [director]);
-    const unanswered = paths.find(({ code }) => code === 'path.probe_unsupported');
+    const isUnprobed = (finding: VerificationFinding): boolean =>
+      finding.code === 'path.probe_unsupported' && finding.director === director;
+    const unanswered = baseline.findings.some(isUnprobed) ? undefined : paths.find(isUnprobed);
     if (unanswered !== undefined)
       throw new HostError(director, `cannot verify the change, so it goes no further: ${unanswered.message}`);
     return { ...state, findings: judge({ ...state, findings: paths }) };

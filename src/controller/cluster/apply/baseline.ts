@@ -49,7 +49,10 @@ export async function takeBaseline(
   shared: ClusterContext,
   changedHosts: ChangedHosts,
 ): Promise<ApplyBaseline | null> {
-  const running = views.flatMap(({ director, state }) => (state?.config.hash ? [{ director, state }] : []));
+  // A director that --limit leaves out may still have the trial of an interrupted run.
+  const running = views.flatMap(({ director, state }) =>
+    state?.config.hash && !state.trial ? [{ director, state }] : [],
+  );
   const reference = chooseReference(running, shared.configHash);
   if (reference === undefined) return null;
   const { hash, generation } = reference.state.config;

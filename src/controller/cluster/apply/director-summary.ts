@@ -24,12 +24,8 @@ export async function summarizeDirectors(run: Run, access: ClusterAccess): Promi
   });
 }
 
-function describeDirector(
-  { shared }: Run,
-  { director, state, silence }: DirectorView,
-  host: HostRun | undefined,
-): string {
-  if (state === null) return `${director} could not be read (${silence})${describeUnread(shared.generation, host)}`;
+function describeDirector({ shared }: Run, { director, state }: DirectorView, host: HostRun | undefined): string {
+  if (state === null) return `${director} could not be read${describeUnread(shared.generation, host)}`;
   const [trial] = formatRunningTrial(state);
   if (trial !== undefined) return `${director}: ${trial}`;
   if (state.config.hash === '') return `${director} has no configuration`;

@@ -101,24 +101,24 @@ export async function readFullRecords(
 ): Promise<DirectorRecords<HistoryEntry>> {
   const records = await readRecords(director, connection, digest);
   const names = records.entries.map(getEntryFileName);
-  const [trials = '', ...contents] = await runScript(director, connection, [
+  const [trialsText = '', ...contents] = await runScript(director, connection, [
     { name: 'trials', text: TRIALS_SCRIPT },
     ...names.map((name) => ({ name: 'history', text: `cat ${quote(`${HISTORY_FOLDER}/${name}`)} 2>/dev/null\n:` })),
   ]);
   const { entries, unreadable } = splitEntries(
     names.map((name, at) => ({ name, entry: parseEntryFile(name, contents[at] ?? '', digest) })),
   );
-  return { ...records, ...parseTrials(trials), entries, unreadable: [...records.unreadable, ...unreadable] };
+  const trials = parseTrials(trialsText);
+  return { ...records, ...trials, entries, unreadable: [...records.unreadable, ...unreadable, ...trials.unreadable] };
 }
 
-/** The agent reports a damaged file, and sets it aside. */
-function parseTrials(printed: string): Pick<DirectorRecords, 'isOnTrial' | 'undoneTrials'> {
+function parseTrials(printed: string): Pick<DirectorRecords, 'isOnTrial' | 'undoneTrials' | 'unreadable'> {
   const isOnTrial = printed.startsWith(ON_TRIAL);
+  const text = printed.slice(isOnTrial ? ON_TRIAL.length : 0).trim();
   try {
-    const listed: unknown[] = JSON.parse(printed.slice(isOnTrial ? ON_TRIAL.length : 0));
-    return { isOnTrial, undoneTrials: listed.flatMap((entry) => undoneTrial.safeParse(entry).data ?? []) };
+    return { isOnTrial, undoneTrials: undoneTrial.array().parse(JSON.parse(text || '[]')), unreadable: [] };
   } catch {
-    return { isOnTrial, undoneTrials: [] };
+    return { isOnTrial, unreadable: [{ file: '../undone-trials.json', problem: 'it is damaged' }] };
   }
 }
 

@@ -26,7 +26,8 @@ export const AGENT_PATHS = {
   replacedConfig: '/var/lib/lvs-agent/replaced-config.json',
   /** The configuration to which the agent returns. It exists only during a trial (agent/config/trial-store.ts). */
   confirmedConfig: '/var/lib/lvs-agent/confirmed.json',
-  trialTimes: '/run/lvs-agent/trial.json',
+  /** A marker file that tells the next agent process to begin a trial. Without it, a start ends the trial. */
+  trialStart: '/run/lvs-agent/trial',
   undoneTrials: '/var/lib/lvs-agent/undone-trials.json',
   exchangeKey: '/var/lib/lvs-agent/exchange.key',
   holds: '/var/lib/lvs-agent/holds.json',

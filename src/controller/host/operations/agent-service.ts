@@ -99,13 +99,13 @@ function sendConfig(body: string, { isTrial }: OperationContext): Command {
 const KEEP_CONFIRMED_SCRIPT = '[ ! -f "$1" ] || grep -qsF "$3" "$2" || { rm -f "$2" && ln "$1" "$2"; }';
 
 function writeConfig(content: string, { agent }: HostFacts, { isTrial }: OperationContext): Command[] {
-  const { config, confirmedConfig, trialTimes } = AGENT_PATHS;
+  const { config, confirmedConfig, trialStart } = AGENT_PATHS;
   const write: Command = { kind: 'write', path: config, mode: 0o600, content: { secret: content } };
   if (!isTrial) return agent?.current ? [write, { kind: 'remove', path: confirmedConfig }] : [write];
   const hash = agent?.state ? (agent.state.trial?.confirmed ?? agent.state.config).hash : '';
   return [
     runCommand('sh', '-c', KEEP_CONFIRMED_SCRIPT, 'sh', config, confirmedConfig, hash),
-    { kind: 'write', path: trialTimes, mode: 0o600, content: '{}\n' },
+    { kind: 'write', path: trialStart, mode: 0o600, content: '' },
     write,
   ];
 }

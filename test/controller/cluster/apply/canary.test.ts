@@ -1,9 +1,14 @@
 /** Tests that apply undoes a change that makes a director worse, and that it succeeds only if clients are served. */
 import { describe, expect, it } from 'vitest';
+import { applyHosts } from '../../../../src/controller/cluster/apply/apply.ts';
+import { summarizeDirectors } from '../../../../src/controller/cluster/apply/director-summary.ts';
+import { undoAbandonedTrials } from '../../../../src/controller/cluster/apply/trials.ts';
 import { describeNewerAgents } from '../../../../src/controller/cluster/plan/newer-agents.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { buildHostRecap } from '../../../../src/controller/commands/apply/render.ts';
+import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
+import { digest } from '../../host/operations/host-facts-fixture.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
 import type { SimulatedHost } from '../simulated-host.ts';
 import { buildServiceState, loadConfig, NOT_FOUND, SHOP } from '../verify/director-views.ts';
@@ -35,10 +40,11 @@ function reportChecks(host: SimulatedHost, config: Config, dead: ReadonlySet<str
   };
 }
 
-async function startCluster(topology = SHOP, dead: readonly string[] = []) {
+async function startCluster(topology = SHOP, dead: readonly string[] = [], sysctls = {}) {
   const cluster = new SimulatedCluster();
   const [lb1, lb2] = [cluster.host('lb1'), cluster.host('lb2')];
   const running = new Map<string, Config>();
+  for (const entry of Object.entries(sysctls)) lb2.sysctls.set(...entry);
   for (const host of [lb1, lb2])
     host.onConfig = (config) => {
       running.set(host.name, config);
@@ -116,6 +122,146 @@ describe('a change that breaks a check', { timeout: 60_000 }, () => {
     expect(lb1.state?.config.hash).not.toBe(before.hash);
     expect((await apply(SHOP)).ended).toBe('done');
   });
+});
+
+describe('a trial', { timeout: 60_000 }, () => {
+  /** Calls `action` when the director has the new configuration, just before its verification. */
+  const onVerifying = (name, action) => ({
+    emit: ({ host, what }) => host === name && what === 'verifying the director' && action(),
+  });
+  const summarize = async (cluster, text, { hosts }) => {
+    const config = loadConfig(text);
+    const shared = { configHash: digest(serializeConfigForHash(config)), generation: 2 };
+    return (await summarizeDirectors({ hosts, shared }, cluster.verifier(config, hosts).access)).map(
+      ({ text }) => text,
+    );
+  };
+
+  it('lasts until its own director is verified', async () => {
+    const { cluster, lb1, lb2, apply } = await startCluster();
+    const trials = [];
+    cluster.testPaths = async () => {
+      trials.push([lb1, lb2].map(({ state }) => state.trial !== undefined));
+      return [];
+    };
+    expect((await apply(REWEIGHTED)).ended).toBe('done');
+    expect(trials).toEqual([
+      [false, false],
+      [false, true],
+      [true, false],
+    ]);
+    expect(await cluster.pendingChanges(loadConfig(REWEIGHTED))).toEqual([]);
+  });
+
+  it.each([
+    ['a new VRID', SHOP.replace('vrid: 51', 'vrid: 52'), {}, ['lb2']],
+    ['--force', REWEIGHTED, { force: true }, []],
+  ])('is left out where going back would do harm: %s', async (_what, text, options, expected) => {
+    const { lb1, lb2, apply } = await startCluster();
+    const tried = [];
+    for (const host of [lb1, lb2]) {
+      const { onConfig } = host;
+      host.onConfig = (config) => onConfig(config) ?? (host.state.trial && tried.push(host.name));
+    }
+    expect([(await apply(text, options)).ended, tried]).toEqual(['done', expected]);
+  });
+
+  it('keeps the old sysctls of a director until the confirmation', async () => {
+    const { cluster, lb2, apply } = await startCluster(
+      SHOP.replace('lb2: {', "lb2: { sysctl: { net.ipv4.conf.all.arp_filter: '2' },"),
+      [],
+      { 'net.ipv4.conf.all.arp_filter': '0' },
+    );
+    const values = [];
+    const read = () => values.push(lb2.sysctls.get('net.ipv4.conf.all.arp_filter'));
+    expect((await apply(REWEIGHTED, onVerifying('lb2', read))).ended).toBe('done');
+    expect([values, await cluster.pendingChanges(loadConfig(REWEIGHTED))]).toEqual([['2', '0'], []]);
+  });
+
+  it('stops the apply before the MASTER if the canary cannot be read', async () => {
+    const { cluster, lb1, lb2, apply, before } = await startCluster();
+    const result = await apply(
+      TYPO,
+      onVerifying('lb2', () => lb2.lose()),
+    );
+    expect(getFailures(result)).toMatchObject([
+      { host: 'lb2', kind: 'failed', message: expect.stringContaining('cannot verify') },
+    ]);
+    expect(lb1.state.config).toEqual(before);
+    expect(await summarize(cluster, TYPO, result)).toEqual([
+      'lb1 runs generation 1, which does not have this change',
+      expect.stringMatching(/^lb2 could not be read; generation 2 is not confirmed there/),
+    ]);
+  });
+
+  it('is not confirmed if the agent could not probe the paths', async () => {
+    const { cluster, lb1, lb2, apply, before } = await startCluster();
+    const finding = {
+      code: 'path.probe_unsupported',
+      severity: 'not-verified',
+      director: 'lb2',
+      service: null,
+      message: 'no probe',
+    };
+    cluster.testPaths = async () => (lb2.state.trial ? [finding] : []);
+    expect(getFailures(await apply(REWEIGHTED))).toMatchObject([{ host: 'lb2', kind: 'failed' }]);
+    expect([lb1.state.config, lb2.state.config]).toEqual([before, before]);
+  });
+
+  it('is undone although the MASTER never answers', async () => {
+    const { lb1, lb2, apply, before } = await startCluster();
+    const result = await apply(
+      TYPO,
+      onVerifying('lb2', () => lb1.hang()),
+    );
+    expect([result.verification.restored, lb2.state.config]).toEqual([['lb2'], before]);
+  });
+
+  it.each([
+    ['takeover', 'failed', 2],
+    ['worse', 'policy', 1],
+  ])('that the MASTER has ended as "%s" gives the failure "%s"', async (cause, kind, generation) => {
+    const { lb1, lb2, apply } = await startCluster();
+    const result = await apply(
+      REWEIGHTED,
+      onVerifying('lb1', () => lb1.undoTrial(cause, 'its reason')),
+    );
+    expect(getFailures(result)).toMatchObject([{ host: 'lb1', kind, message: expect.stringContaining('its reason') }]);
+    expect([lb1, lb2].map(({ state }) => state.config.generation)).toEqual([1, generation]);
+  });
+
+  it('is not reported as confirmed if it ends during the path tests', async () => {
+    const { cluster, lb1, lb2, apply, before } = await startCluster();
+    cluster.testPaths = async () => lb2.undoTrial('takeover', 'its reason') ?? [];
+    expect(getFailures(await apply(REWEIGHTED))).toMatchObject([
+      { host: 'lb2', message: expect.stringContaining('its reason') },
+    ]);
+    expect(lb1.state.config).toEqual(before);
+  });
+
+  it('of a dead run counts as a change, keeps its generation free, and is undone by the next run', async () => {
+    const { cluster, lb2, apply, before } = await startCluster();
+    await apply(
+      REWEIGHTED,
+      onVerifying('lb2', () => lb2.lose()),
+    );
+    lb2.lose(false);
+    expect(await cluster.pendingChanges(loadConfig())).toEqual(['lb2: configuration, generation 1']);
+    expect(await cluster.pendingChanges(loadConfig(REWEIGHTED))).toContain('lb2: configuration, generation 2');
+    expect(await undoAbandonedTrials((await cluster.runs(loadConfig())).hosts, () => {})).toBe(true);
+    expect(lb2.state.config).toEqual(before);
+  });
+});
+
+it('removes nothing from a realserver while a director lacks the change', async () => {
+  const { cluster } = await startCluster();
+  const config = loadConfig(SHOP.replace('[web1, web2]', '[web1]'));
+  const { hosts, shared } = await cluster.runs(config);
+  const events = [];
+  const run = { hosts, shared, absent: [], emit: (event) => events.push(event), stopping: () => false };
+  await applyHosts(run, cluster.verifier(config, hosts), { stages: ['clean-up'], hosts: ['web2'] });
+  expect(cluster.host('web2').addresses.size).toBe(1);
+  expect(events.at(-1).message).toContain('the old settings stay on web2, because lb1, lb2 may still need them');
 });
 
 describe('a BACKUP whose checks are coming up', { timeout: 60_000 }, () => {

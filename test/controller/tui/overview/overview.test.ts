@@ -46,6 +46,14 @@ function findCorners(text: string): string[] {
   return text.split('\n').flatMap((line, row) => [...line.matchAll(/[╭╮╰╯]/g)].map(({ index }) => `${row},${index}`));
 }
 
+it('shows an undone trial without calling the cluster unhealthy', () => {
+  const restored = { generation: 7, hash: 'a' };
+  const cluster = createClusterWith(({ at }) => ({
+    undoneTrial: { generation: 8, hash: 'b', restored, at, cause: 'expired', reason: 'lvsctl has died' },
+  }));
+  expect(renderText(createModel(cluster), 200, 50)).toMatch(/HEALTHY.*the trial of generation 8 was undone/s);
+});
+
 describe('the layout', () => {
   it.each(SIZES)('shows the table and all five panels at %i×%i', (columns, rows) => {
     const text = renderText(createModel(healthy), columns, rows);
