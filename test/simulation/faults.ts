@@ -197,6 +197,8 @@ export const FAULTS = {
     fields: {
       changesVrid: fc.constantFrom(false, false, true),
       hasTypo: fc.boolean(),
+      // The next apply ends the trial, so it must often come after the agent's own time limit.
+      forS: fc.oneof(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 65, max: 110 })),
       requests: fc.constantFrom(1, 1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 12),
     },
     describe: ({ changesVrid, hasTypo, requests }) =>
