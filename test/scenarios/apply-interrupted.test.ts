@@ -88,7 +88,10 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     expect(stderr).toMatch(/lb2: configured the director \(1 change\)\n/);
     expect(stderr).not.toContain('lb1: configuring the director');
     expect(stderr).toContain('\napply stopped: completed changes are kept; run lvsctl apply again to continue\n');
-    expect(stderr).toMatch(/\nup to date: lb2, web1, web2\nchanges pending: lb1$/);
+    expect(stderr).toMatch(/\nup to date: lb2, web1, web2\nchanges pending: lb1\n/);
+    expect(stderr).toMatch(
+      /\nlb1 runs generation 2, which does not have this change\nlb2 runs generation 3, which has/,
+    );
     expect(stdout).toMatch(/^lb1 +: ok=1 +changed=0 +unreachable=0 +failed=0/m);
     await expectConverges(path);
   });
@@ -105,7 +108,10 @@ describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
     expect(exitCode, stderr).toBe(130);
     expect(stderr).toMatch(/lb1: FAILED: .*interrupted/);
     expect(stderr).toContain('\napply stopped: completed changes are kept; run lvsctl apply again to continue\n');
-    expect(stderr).toMatch(/\nup to date: web1, web2\nchanges pending: lb1, lb2$/);
+    expect(stderr).toMatch(/\nup to date: web1, web2\nchanges pending: lb1, lb2\n/);
+    expect(stderr).toMatch(
+      /\nlb1 could not be read; generation \d+ is not confirmed there.*\nlb2 runs .* not have this/,
+    );
     await expectConverges(path);
   });
 

@@ -103,7 +103,7 @@ export class ActiveConfig {
     const { lastUndone } = this.#trials;
     this.#error = error;
     this.#activate(loaded && upgradeConfig(loaded));
-    if (confirmed === undefined || (error === null && isSame(confirmed, loaded))) {
+    if (confirmed === undefined || (error === null && confirmed.hash === loaded?.hash)) {
       if (lastUndone !== undefined && isSame(lastUndone.restored, loaded)) this.#undone = lastUndone;
       this.#endTrialFiles('active');
       return false;
