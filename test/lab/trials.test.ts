@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
@@ -117,6 +117,7 @@ describe('with VRRP, in DR and NAT', () => {
   );
 
   it('costs only the takeover when the MASTER is cut off during the verification', LONG, async () => {
+    onTestFinished(restoreRoles, LONG.timeout);
     const { result, outagesMs } = await measureOutages(lab(), urls, async () => {
       const running = await applyToCanary(lab(), bad);
       await cutOff(lab(), 'lb1');
@@ -124,15 +125,17 @@ describe('with VRRP, in DR and NAT', () => {
     });
     console.log(result.stderr);
     expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
+    // The checks fail at about the time of the takeover, so either can end the trial.
+    const { cause } = (await readState(lab(), 'lb2')).undoneTrial;
     expect([result.exitCode, ...getLastLines(result, 2)]).toEqual([
-      2,
+      cause === 'takeover' ? 2 : 3,
       expect.stringMatching(/^lb1 could not be read; it ran generation 2 when it last answered$/),
       'lb2 runs generation 2, which does not have this change',
     ]);
-    await restoreRoles();
   });
 
   it('costs only the takeover when lvsctl is dead and the BACKUP has no weights left', LONG, async () => {
+    onTestFinished(restoreRoles, LONG.timeout);
     const { outagesMs } = await measureOutages(lab(), urls, async () => {
       await killAtCanary(lab(), bad);
       await expect.poll(async () => listWeights(await readState(lab(), 'lb2')), WAIT).toEqual([0, 0, 0, 0]);
@@ -140,7 +143,6 @@ describe('with VRRP, in DR and NAT', () => {
       await expect.poll(async () => (await readState(lab(), 'lb2')).undoneTrial?.cause, WAIT).toMatch(/worse|takeover/);
     });
     expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
-    await restoreRoles();
   });
 
   it('keeps a trial alive for as long as its verification takes', LONG, async () => {
