@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { lvsctl, situationPath, topologyPath } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, situationPath, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -61,8 +61,12 @@ describe('with VRRP, in DR and NAT', () => {
 
   async function restoreRoles() {
     await heal(lab());
-    await waitUntilReady(lab(), 'lb1');
-    await run('failover', '--back', '-t', good);
+    // After a short cut, lb1 still passes its checks and keeps the role.
+    await expect.poll(() => findVipOwners(lab(), '10.77.1.140'), WAIT).toHaveLength(1);
+    if ((await findVipOwners(lab(), '10.77.1.140')).includes('lb2')) {
+      await waitUntilReady(lab(), 'lb1');
+      await run('failover', '--back', '-t', good);
+    }
     await waitUntilReady(lab(), 'lb2');
   }
 
