@@ -1,6 +1,6 @@
 /**
  * One short case of each everyday operation, in the order of a cluster's life: upgrade from release 0.1.0, maintenance,
- * hand-over, NAT and a killed apply. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
+ * a killed apply, hand-over and NAT. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -85,6 +85,18 @@ it('keeps a realserver drained after a failed maintenance, and returns it to ser
   );
 });
 
+it('returns the BACKUP to its configuration when lvsctl is killed during a bad change', async () => {
+  const bad = join(folder, 'typo.yaml');
+  const text = await readFile(topologyFile, 'utf8');
+  await writeFile(
+    bad,
+    text.replace('/index.html', '/idnex.html').replace('    mode: dr\n', '$&    fail_open: false\n'),
+  );
+  await withoutFailedRequests(lab(), [DR_URL, NAT_URL], () =>
+    expectBackupReturns(lab(), { good: topologyFile, bad, master: 'lb1', backup: 'lb2' }),
+  );
+});
+
 it('hands the MASTER role over without losing a request or a connection in DR', async () => {
   const held = startLongLivedConnections(lab(), DR_URL, { connections: 20, freshSource: true });
   try {
@@ -102,18 +114,6 @@ it('hands the MASTER role over without losing a request or a connection in DR', 
 it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
   expect(await findVipOwners(lab(), '10.77.2.1')).toEqual(['lb2']);
   expect(await sendRequests(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
-});
-
-it('returns the BACKUP to its configuration when lvsctl is killed during a bad change', async () => {
-  const bad = join(folder, 'typo.yaml');
-  const text = await readFile(topologyFile, 'utf8');
-  await writeFile(
-    bad,
-    text.replace('/index.html', '/idnex.html').replace('    mode: dr\n', '$&    fail_open: false\n'),
-  );
-  await withoutFailedRequests(lab(), [DR_URL, NAT_URL], () =>
-    expectBackupReturns(lab(), { good: topologyFile, bad, master: 'lb2', backup: 'lb1' }),
-  );
 });
 
 it('keeps the JSON fields of the remaining commands', async () => {
