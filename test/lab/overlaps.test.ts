@@ -37,7 +37,9 @@ describe('with VRRP, default timers and no fail-open', () => {
   async function applyWithLb1AsMaster(options) {
     const path = await writeTopology(options);
     await run('apply', path, '--yes');
-    await run('failover', '--back', '-t', path);
+    // A preemption begins when the trial is confirmed, and would overtake the command.
+    if (options?.preempt) await waitUntilReady(lab(), 'lb1', 'MASTER');
+    else await run('failover', '--back', '-t', path);
     await waitUntilReady(lab(), 'lb2');
   }
 
