@@ -1,4 +1,4 @@
-/** Plays `lvsctl apply` against the agents. A run can die before any of its requests. */
+/** Plays `lvsctl apply` against the agents. A run can die at each of its steps. */
 import type { Cluster } from './cluster.ts';
 import { loadConfig, VIP } from './topology.ts';
 
