@@ -1,6 +1,6 @@
 /** Which folder may import which, and where I/O is allowed. An import that the table does not list is forbidden. */
 import { globSync, readFileSync } from 'node:fs';
-import { dirname, relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { parseSync, Visitor } from 'oxc-parser';
 import { describe, expect, it } from 'vitest';
 
@@ -215,9 +215,10 @@ function listLoaded(entries: readonly string[]): string[] {
   return [...reached];
 }
 
-const RULES = ['holds', 'restraints', 'automatic-step-down', 'refusal-guard', 'reclaims', 'rivals', 'announcement'].map(
-  (name) => `src/${DECISIONS}/${name}.ts`,
-);
+const DECISION_FILES = files.filter((file) => findLayer(file) === DECISIONS);
+/** The rules share these files. Any other file of the folder is a rule. */
+const SHARED_BY_RULES = ['agent-view', 'local-instances', 'obstacles', 'standing', 'step-down-damping'];
+const RULES = DECISION_FILES.filter((file) => !SHARED_BY_RULES.includes(basename(file, '.ts')));
 const HOST_ACCESS =
   /(?<![.#\w])(set(Timeout|Interval|Immediate)\b|(process|performance|console|crypto)\.\w|fetch\(|Date\.now|new Date\(\)|Math\.random|random(UUID|Bytes|Int)\b|AbortSignal\.timeout)/g;
 
@@ -277,14 +278,20 @@ describe('architecture', () => {
     expect(findInCode(['src/agent/main.ts'], HOST_ACCESS)).toContain('src/agent/main.ts: Math.random');
   });
 
-  it.each(RULES)('keeps %s free of I/O, and apart from the other rules', (rule) => {
-    const loaded = listLoaded([rule]);
+  it('keeps the decisions free of I/O', () => {
+    const loaded = listLoaded(DECISION_FILES);
     expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
-    expect(loaded.filter((name) => name.startsWith('node:') || RULES.includes(name))).toEqual([rule]);
+    expect(loaded.filter((name) => name.startsWith('node:'))).toEqual([]);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
     // A callback, a wait or a variable of the module could hide an effect.
-    const own = loaded.filter((name) => findLayer(name) === DECISIONS);
-    expect(findInCode(own, /\b(async|Promise|class|Runtime)\b|=> void|^let /gm)).toEqual([]);
+    expect(findInCode(DECISION_FILES, /\b(async|Promise|class|Runtime)\b|=> void|^let /gm)).toEqual([]);
+  });
+
+  it.each(RULES)('keeps %s apart from the other rules', (rule) => {
+    const loaded = listLoaded([rule]);
+    expect(loaded.filter((name) => RULES.includes(name))).toEqual([rule]);
+    // A trial is judged by what it has changed, and not by what keeps the director from serving.
+    if (basename(rule) !== 'trial.ts') expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
   });
 
   it('has no import cycles, not even between types', () => {
