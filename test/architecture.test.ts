@@ -221,6 +221,8 @@ const SHARED_BY_RULES = ['agent-view', 'local-instances', 'obstacles', 'standing
 const RULES = DECISION_FILES.filter((file) => !SHARED_BY_RULES.includes(basename(file, '.ts')));
 const HOST_ACCESS =
   /(?<![.#\w])(set(Timeout|Interval|Immediate)\b|(process|performance|console|crypto)\.\w|fetch\(|Date\.now|new Date\(\)|Math\.random|random(UUID|Bytes|Int)\b|AbortSignal\.timeout)/g;
+/** A variable of a module, or a collection that starts empty. */
+const MODULE_STATE = /^(export )?(let |var |const .* = (new (Weak)?(Map|Set)\b.*\(\)|\[\]|\{\});)/gm;
 
 /** Lists the places in which the code of these source files matches, apart from comments and import paths. */
 function findInCode(loaded: readonly string[], pattern: RegExp): string[] {
@@ -283,8 +285,9 @@ describe('architecture', () => {
     expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
     expect(loaded.filter((name) => name.startsWith('node:'))).toEqual([]);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
-    // A callback, a wait or a variable of the module could hide an effect.
-    expect(findInCode(DECISION_FILES, /\b(async|Promise|class|Runtime)\b|=> void|^let /gm)).toEqual([]);
+    // A callback or a wait could hide an effect.
+    expect(findInCode(DECISION_FILES, /\b(async|Promise|class|Runtime)\b|=> void/g)).toEqual([]);
+    expect(findInCode(DECISION_FILES, MODULE_STATE)).toEqual([]);
   });
 
   it.each(RULES)('keeps %s apart from the other rules', (rule) => {
