@@ -35,6 +35,7 @@ import {
   parseNetworkRecords,
   parseOriginalSysctls,
 } from '../../src/controller/host/facts/parse-applied-settings.ts';
+import { AGENT_QUERY } from '../../src/controller/host/operations/required-host-facts.ts';
 import { readRuns } from '../../src/controller/output/command-progress-log.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { alert } from '../../src/model/status/alert.ts';
@@ -230,7 +231,13 @@ describe.each(RELEASES)("the controller's files on hosts of $release", (fixtures
     mkdirSync(join(folder, 'releases'));
     cpSync(getFixturePath('director/release'), join(folder, 'releases', name), { recursive: true });
     const none = join(folder, 'none');
-    const query = { root: folder, socket: none, command: none, exchangeKey: join(folder, 'exchange.key') };
+    const query = {
+      ...AGENT_QUERY,
+      root: folder,
+      socket: none,
+      command: none,
+      exchangeKey: join(folder, 'exchange.key'),
+    };
     const { stdout } = await execa('sh', ['-c', agentFact.script(query)]);
     expect(agentFact.parse(stdout)).toMatchObject({
       releases: [name],

@@ -90,7 +90,7 @@ describe('lvsctl maintain --local', { timeout: 600_000 }, () => {
       const { exitCode, stderr } = await startMaintain('realservers', command).ended;
       console.log(stderr);
       expect(exitCode).toBe(0);
-      expect(stderr).toContain('already finished by an earlier, interrupted run');
+      expect(stderr).toContain('skipped: an earlier run finished the work');
       expect(await runOnRealservers('cat /etc/demo-licence')).toEqual(
         REALSERVERS.map((host) => `${host} ${LICENCE_KEY}`),
       );

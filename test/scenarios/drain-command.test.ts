@@ -126,7 +126,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     draining.stderr?.once('data', () => draining.kill('SIGINT'));
     const { exitCode, stderr } = await draining;
     expect(exitCode, stderr).toBe(130);
-    expect(stderr).toContain('warning: web1 stays drained; remaining: 2 connections\n');
+    expect(stderr).toContain('error: web1 stays drained; remaining: 2 connections\n');
     expect(stderr).toMatch(/; to return it to service, run lvsctl undrain web1 -t \S+ -i \S+$/m);
     expect(await weights()).toEqual([DRAINED, DRAINED]);
   });
@@ -169,7 +169,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
     expect(stderr).toContain('hint: if lb2 is down, it will get the drain from lb1 before it can become MASTER');
     await expect.poll(() => lb2.agent.weights(), { timeout: 15_000 }).toBe(DRAINED);
     expect((await lvsctl('drain', 'web1', '--wait')).stdout).toMatch(
-      /empty after \S+ s on lb1; its connections on lb2 are unknown$/,
+      /^web1 is drained on lb1, but may still get new connections from lb2; /,
     );
     const undrained = await lvsctl('undrain', 'web1');
     expect([undrained.exitCode, undrained.stdout]).toEqual([4, 'web1 is no longer drained: weight 1 in http']);

@@ -17,7 +17,9 @@ export interface LvsctlProcess {
    * Waits until stderr matches the pattern.
    * @throws Error if lvsctl exits first
    */
-  waitForStderr(pattern: RegExp): Promise<void>;
+  waitForStderr(pattern: RegExp): Promise<RegExpExecArray>;
+  /** Like {@link waitForStderr}, for stdout and stderr together. */
+  waitForOutput(pattern: RegExp): Promise<RegExpExecArray>;
   /** The exit code is -1 if a signal killed the process. */
   readonly ended: Promise<ProcessResult>;
   kill(signal?: NodeJS.Signals): void;
@@ -32,35 +34,38 @@ export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<s
     timeout: 900_000,
     env: { LVSCTL_TOPOLOGY: undefined, ...env },
   });
-  let stderrText = '';
+  const texts = { stdout: '', stderr: '' };
   let hasExited = false;
   const listeners = new Set<() => void>();
   const notifyListeners = (): void => {
     for (const listener of listeners) listener();
   };
-  child.stderr?.on('data', (chunk: Buffer) => {
-    stderrText += String(chunk);
-    notifyListeners();
-  });
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name]?.on('data', (chunk: Buffer) => {
+      texts[name] += String(chunk);
+      notifyListeners();
+    });
   const ended = child.then(({ exitCode, stdout, stderr }): ProcessResult => {
     hasExited = true;
     notifyListeners();
     return { exitCode: exitCode ?? -1, stdout: String(stdout), stderr: String(stderr) };
   });
+  const waitFor = (pattern: RegExp, read: () => string): Promise<RegExpExecArray> =>
+    new Promise((resolve, reject) => {
+      const listener = (): void => {
+        const matches = pattern.exec(read());
+        if (!matches && !hasExited) return;
+        listeners.delete(listener);
+        if (matches) resolve(matches);
+        else reject(new Error(`lvsctl exited without printing ${pattern}:\n${read()}`));
+      };
+      listeners.add(listener);
+      listener();
+    });
   return {
     pid: child.pid ?? 0,
-    waitForStderr: (pattern) =>
-      new Promise((resolve, reject) => {
-        const listener = (): void => {
-          const matches = pattern.test(stderrText);
-          if (!matches && !hasExited) return;
-          listeners.delete(listener);
-          if (matches) resolve();
-          else reject(new Error(`lvsctl exited without printing ${pattern}:\n${stderrText}`));
-        };
-        listeners.add(listener);
-        listener();
-      }),
+    waitForStderr: (pattern) => waitFor(pattern, () => texts.stderr),
+    waitForOutput: (pattern) => waitFor(pattern, () => texts.stdout + texts.stderr),
     ended,
     kill: (signal = 'SIGKILL') => void child.kill(signal),
   };

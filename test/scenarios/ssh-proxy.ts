@@ -9,6 +9,10 @@ export interface SshProxy {
   inventoryLine(name: string): string;
   /** Cuts all open connections. */
   cut(): void;
+  /** Makes each new connection drop all data once the host has sent this many bytes. It is never closed. */
+  silenceAfter(bytes: number): void;
+  /** For each connection so far, the number of bytes that the host has sent. */
+  readonly received: readonly number[];
   end(): void;
 }
 
@@ -28,11 +32,19 @@ export async function startSshProxy({ port: to, folder, hostKey }: Sshd): Promis
     sockets.add(socket);
     return socket.on('error', () => socket.destroy()).on('close', () => sockets.delete(socket));
   };
-  const server = createServer((client) => {
+  const received: number[] = [];
+  let maxBytes = Infinity;
+  const server = createServer({ allowHalfOpen: true }, (client) => {
     const upstream = track(dial(to, '127.0.0.1'));
+    const [index, limit] = [received.push(0) - 1, maxBytes];
     track(client).on('close', () => upstream.destroy());
-    upstream.on('close', () => client.destroy());
-    client.pipe(upstream).pipe(client);
+    upstream.on('close', () => received[index] <= limit && client.destroy());
+    upstream.on('data', (chunk) => {
+      received[index] += chunk.length;
+      if (received[index] <= limit) client.write(chunk);
+      else client.unpipe(upstream).pause();
+    });
+    client.pipe(upstream);
   });
   const port = await new Promise<number>((done) => {
     server.listen(0, '127.0.0.1', () => {
@@ -48,6 +60,10 @@ export async function startSshProxy({ port: to, folder, hostKey }: Sshd): Promis
   return {
     inventoryLine: (name) => formatInventoryHost(name, { port, folder }, knownHostsFile),
     cut,
+    silenceAfter(bytes) {
+      maxBytes = bytes;
+    },
+    received,
     end() {
       server.close();
       cut();

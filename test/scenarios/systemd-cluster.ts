@@ -84,6 +84,10 @@ vrrp:
     for (const { proxy } of this.#hosts) proxy.cut();
   }
 
+  getProxy(name: HostName): SshProxy {
+    return this.#hosts.find((host) => host.name === name).proxy;
+  }
+
   /** Connects directly, bypassing the proxy, so {@link cutConnections} does not affect this connection. */
   async connect(name: HostName): Promise<Connection> {
     const host = this.#hosts.find((candidate) => candidate.name === name);

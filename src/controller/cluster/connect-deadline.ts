@@ -3,12 +3,18 @@
  * period. Otherwise a powered-off host would delay the command for the full handshake timeout.
  */
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
+import type { PoolSource } from './director-pool.ts';
 
 /**
  * How long the other hosts may take to connect after the first host has connected. An SSH handshake with a healthy host
  * takes at most a second, even over a long distance.
  */
 const GRACE_MS = 5_000;
+
+/** Returns the hosts and the `connect` function of an urgent command. */
+export function toUrgent({ targets, connect }: PoolSource): PoolSource {
+  return { targets, connect: withConnectDeadline(connect) };
+}
 
 /**
  * Wraps `connect` so that the remaining connection attempts fail shortly after the first host has connected.

@@ -21,7 +21,8 @@ import { HostError } from './host-failure.ts';
 /** A client for the agent on one director. Every method can throw HostError or an SSH transport error. */
 export interface DirectorAgent {
   readonly name: string;
-  state(): Promise<AgentState>;
+  /** @param wait - `quick` is for a caller that reports a missed read, or repeats it */
+  state(wait?: keyof typeof STATE_QUERIES): Promise<AgentState>;
   /** Sends one request for each body, in one script. If some are refused, the others are still sent. */
   post(path: string, ...bodies: readonly object[]): Promise<void>;
   established(query: EstablishedQuery): Promise<EstablishedConnections>;
@@ -29,13 +30,19 @@ export interface DirectorAgent {
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
 }
 
-const TIMEOUT_MS = 15_000;
+const AGENT_SECONDS = 15;
+/** Longer than the agent's limit, so that only a silent connection reaches it. */
+export const SCRIPT_TIMEOUT_MS = (AGENT_SECONDS + 3) * 1000;
+export const STATE_QUERIES = {
+  quick: { ...AGENT_QUERY, waitSeconds: { ...AGENT_QUERY.waitSeconds, max: AGENT_SECONDS } },
+  patient: { ...AGENT_QUERY, waitSeconds: { min: AGENT_SECONDS, max: AGENT_SECONDS } },
+} as const;
 const EXTRA_STEP_MS = 2_000;
 
 export function createDirectorAgent(name: string, connection: Connection, signal?: AbortSignal): DirectorAgent {
   const runAll = async (script: readonly Step[]): Promise<string[]> => {
     const { steps, failed } = await connection.runScript(script, {
-      timeoutMs: TIMEOUT_MS + (script.length - 1) * EXTRA_STEP_MS,
+      timeoutMs: SCRIPT_TIMEOUT_MS + (script.length - 1) * EXTRA_STEP_MS,
       ...(signal ? { signal } : {}),
     });
     if (failed !== null) throw new HostError(name, `${failed.name} failed: ${failed.stderr.trim().slice(0, 300)}`);
@@ -44,14 +51,16 @@ export function createDirectorAgent(name: string, connection: Connection, signal
   const run = async (step: Step): Promise<string> => (await runAll([step])).join('');
   return {
     name,
-    async state() {
-      const output = await run({ name: agentFact.name, text: agentFact.script(AGENT_QUERY) });
+    async state(wait = 'patient') {
+      const output = await run({ name: agentFact.name, text: agentFact.script(STATE_QUERIES[wait]) });
       const { state, silence } = agentFact.parse(output);
       if (state === null) throw new HostError(name, `cannot read the agent's state: ${silence}`);
       return state;
     },
     async post(path, ...bodies) {
-      const requests = bodies.map((body) => buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`));
+      const requests = bodies.map((body) =>
+        buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`, AGENT_SECONDS),
+      );
       const responses = await runAll(requests.map((request) => ({ name: AGENT_STEP, commands: [request] })));
       const refusal = responses.map(parseAgentError).find((error) => error !== null);
       if (refusal !== undefined) throw new HostError(name, `the agent request failed: ${refusal}`);

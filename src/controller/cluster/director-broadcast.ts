@@ -41,7 +41,7 @@ export class DirectorBroadcast {
   readonly #agents: Map<string, DirectorAgent>;
   readonly #time: PollClock;
   readonly #states = new Map<string, AgentState>();
-  readonly #unresponsiveSince = new Map<string, number>();
+  readonly #unresponsive = new Map<string, { readonly sinceMs: number; readonly error: unknown }>();
 
   constructor(directors: ReadonlyMap<string, DirectorAgent>, time: PollClock) {
     this.#agents = new Map(directors);
@@ -62,13 +62,14 @@ export class DirectorBroadcast {
     );
   }
 
+  /** Describes each director that missed the last poll. */
   get unresponsive(): string[] {
-    return [...this.#unresponsiveSince.keys()];
+    return [...this.#unresponsive].map(([director, { error }]) => toHostFailure(director, error).message);
   }
 
   /** Whether every director that has not failed responded to the last poll. */
   get isComplete(): boolean {
-    return this.#unresponsiveSince.size === 0;
+    return this.#unresponsive.size === 0;
   }
 
   /** Whether all directors have failed. */
@@ -100,8 +101,8 @@ export class DirectorBroadcast {
     await Promise.all(
       [...this.#agents].map(async ([director, agent]) => {
         try {
-          this.#states.set(director, await agent.state());
-          this.#unresponsiveSince.delete(director);
+          this.#states.set(director, await agent.state('quick'));
+          this.#unresponsive.delete(director);
         } catch (error) {
           this.#states.delete(director);
           this.#handlePollError(director, error);
@@ -142,6 +143,11 @@ export class DirectorBroadcast {
     return this.states().filter((state) => findProblem(state) === null);
   }
 
+  /** Records a failure for each director that missed the last poll. */
+  dropUnresponsive(): void {
+    for (const [director, { error }] of this.#unresponsive) this.#drop(director, error, true);
+  }
+
   /** Records that a director has failed. Several failures of one director are merged into one entry. */
   fail(director: string, error: unknown, knows = true): void {
     const failure = toHostFailure(director, error);
@@ -162,7 +168,7 @@ export class DirectorBroadcast {
   #drop(director: string, error: unknown, knows: boolean): void {
     this.#agents.delete(director);
     this.#states.delete(director);
-    this.#unresponsiveSince.delete(director);
+    this.#unresponsive.delete(director);
     this.fail(director, error, knows);
   }
 
@@ -172,8 +178,8 @@ export class DirectorBroadcast {
    */
   #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();
-    const since = this.#unresponsiveSince.get(director) ?? nowMs;
-    this.#unresponsiveSince.set(director, since);
-    if (!(error instanceof HostError) || nowMs - since >= AGENT_TIMEOUT_MS) this.#drop(director, error, true);
+    const sinceMs = this.#unresponsive.get(director)?.sinceMs ?? nowMs;
+    this.#unresponsive.set(director, { sinceMs, error });
+    if (!(error instanceof HostError) || nowMs - sinceMs >= AGENT_TIMEOUT_MS) this.#drop(director, error, true);
   }
 }

@@ -4,18 +4,19 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import type { UnreadDirector } from '../../model/status/director-view.ts';
+import { isRead, isUnread } from '../../model/status/director-view.ts';
 import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
-import type { DirectorView } from '../../model/status/status-tables.ts';
 import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
 import { watchState } from '../transport/agent-client/state-stream.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { pollDirectors } from './poll-directors.ts';
+import { readDirector } from './read-director.ts';
 import type { Target } from './read-hosts.ts';
 
 export type LiveUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
-  /** The director's state is not available. `view.silence` gives the reason, unless the director runs keepalived. */
-  | { readonly type: 'silent'; readonly view: DirectorView }
+  /** The director's state is not available. */
+  | { readonly type: 'silent'; readonly view: UnreadDirector }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
 export interface LiveOptions {
@@ -29,6 +30,10 @@ export interface LiveOptions {
  */
 const STREAM_TIMEOUT_MS = 5_000;
 const CONNECT_TIMEOUT_MS = 8_000;
+/** If a state is this late, a poll finds out whether the agent hangs. */
+const STALL_MS = 500;
+/** The states of a large cluster are often late, and a poll costs as much as a state. */
+const PROBE_PAUSE_MS = 30_000;
 const MIN_RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
 
@@ -44,6 +49,7 @@ export class LiveDirector {
   /** Sequence number of the last delivered event. */
   #seq = 0;
   #retryMs = MIN_RETRY_MS;
+  #nextProbeMs = 0;
 
   constructor(target: Target, connect: Connect, options: LiveOptions) {
     this.name = target.wanted.host;
@@ -111,19 +117,31 @@ export class LiveDirector {
         () => this.#streaming.abort(new Error('the state stream timed out')),
         everyMs + STREAM_TIMEOUT_MS + CONNECT_TIMEOUT_MS,
       );
+      const stall = setTimeout(() => void this.#reportIfHung(connection, signal), everyMs + STALL_MS);
       void this.#streamEvents(client, signal);
       try {
         for await (const state of watchState(client, { everyMs, signal })) {
           watchdog.refresh();
+          stall.refresh();
           this.#retryMs = MIN_RETRY_MS;
           this.#options.onUpdate({ type: 'state', director: this.name, state });
         }
       } finally {
         clearTimeout(watchdog);
+        clearTimeout(stall);
         this.#streaming.abort();
       }
       if (everyMs === this.#everyMs) throw new Error(`${this.name}: the agent stopped sending state updates`);
     }
+  }
+
+  async #reportIfHung(connection: Connection, signal: AbortSignal): Promise<void> {
+    if (performance.now() < this.#nextProbeMs) return;
+    this.#nextProbeMs = performance.now() + PROBE_PAUSE_MS;
+    // The state stream reports a broken connection.
+    const view = await readDirector(this.#target, connection).catch(() => null);
+    if (view !== null && isUnread(view) && view.isHung && !signal.aborted)
+      this.#options.onUpdate({ type: 'silent', view });
   }
 
   /** Receives the agent's events. This stream runs in parallel with the state stream. */
@@ -145,13 +163,14 @@ export class LiveDirector {
    * detects keepalived, and also works with older agents that cannot stream their state.
    */
   async #reportStreamFailure(error: unknown): Promise<void> {
-    const failure = { director: this.name, state: null, silence: (error as Error).message };
-    const connection = this.#connection;
-    if (connection === null) return this.#options.onUpdate({ type: 'silent', view: failure });
-    const polled = { target: this.#target, connection, failure: null };
-    const [view = failure] = await pollDirectors([polled]);
-    if (polled.connection === null) await this.#disconnect();
-    if (view.state === null) this.#options.onUpdate({ type: 'silent', view });
-    else this.#options.onUpdate({ type: 'state', director: this.name, state: view.state });
+    const toUnread = (cause: unknown): UnreadDirector => ({ director: this.name, silence: (cause as Error).message });
+    const view =
+      this.#connection === null
+        ? toUnread(error)
+        : await readDirector(this.#target, this.#connection).catch(async (cause: unknown) => {
+            await this.#disconnect();
+            return toUnread(cause);
+          });
+    this.#options.onUpdate(isRead(view) ? { type: 'state', ...view } : { type: 'silent', view });
   }
 }

@@ -2,13 +2,18 @@
  * Streams one director's events over a dedicated connection. After a disconnect it reconnects and resumes from the last
  * event.
  */
+import { addAbortListener } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
+import { AgentFailure } from '../transport/agent-client/agent-failure.ts';
 import { createAgentClient, createDialer } from '../transport/agent-client/client.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { type HostFailure, toHostFailure } from './host-failure.ts';
+import type { PoolSource } from './director-pool.ts';
+import { withDirectorPool } from './director-pool.ts';
+import type { HostFailure } from './host-failure.ts';
 import type { Target } from './read-hosts.ts';
 
+const FETCH_TIMEOUT_MS = 60_000;
 const MIN_RETRY_DELAY_MS = 1_000;
 const MAX_RETRY_DELAY_MS = 15_000;
 
@@ -22,19 +27,17 @@ export interface EventListener {
   readonly onBack: () => void;
 }
 
-/**
- * Fetches all events that a director has stored.
- * @throws a connection or agent error
- */
-export async function fetchStoredEvents(target: Target, connect: Connect, signal: AbortSignal): Promise<AgentEvent[]> {
-  const connection = await connect(target.connection, { signal });
-  try {
-    const events: AgentEvent[] = [];
-    for await (const event of streamEvents(connection, target, '/v1/events', signal)) events.push(event);
-    return events;
-  } finally {
-    await connection.close().catch(() => undefined);
-  }
+/** Fetches the events that each director has stored. */
+export function fetchStoredEvents(source: PoolSource): Promise<(AgentEvent[] | HostFailure)[]> {
+  return withDirectorPool(source, (pool) =>
+    pool.eachAgent(async (connection, director) => {
+      const limit = AbortSignal.timeout(FETCH_TIMEOUT_MS);
+      const events: AgentEvent[] = [];
+      for await (const event of streamEvents(connection, director, '/v1/events', limit)) events.push(event);
+      if (limit.aborted) throw new AgentFailure(director, { kind: 'timeout', afterMs: FETCH_TIMEOUT_MS });
+      return events;
+    }),
+  );
 }
 
 /**
@@ -49,26 +52,28 @@ export async function followEvents(
   let lastSeq = 0;
   let isLost = false;
   let pauseMs = MIN_RETRY_DELAY_MS;
-  while (!signal.aborted) {
-    let connection: Connection | undefined;
-    try {
-      connection = await connect(target.connection, { signal });
-      for await (const event of streamEvents(connection, target, `/v1/events?follow&since=${lastSeq}`, signal, () => {
-        if (isLost) onBack();
-        isLost = false;
-        pauseMs = MIN_RETRY_DELAY_MS;
-      })) {
-        lastSeq = event.seq;
-        onEvent(event);
-      }
-      throw new Error(`${target.wanted.host}: the agent closed the event stream`);
-    } catch (error) {
-      if (signal.aborted) return;
-      if (!isLost) onLost(toHostFailure(target.wanted.host, error));
-      isLost = true;
-    } finally {
-      await connection?.close().catch(() => undefined);
+  const onLine = (): void => {
+    if (isLost) onBack();
+    isLost = false;
+    pauseMs = MIN_RETRY_DELAY_MS;
+  };
+  const follow = async (connection: Connection, director: string): Promise<never> => {
+    const path = `/v1/events?follow&since=${lastSeq}`;
+    for await (const event of streamEvents(connection, director, path, signal, onLine)) {
+      lastSeq = event.seq;
+      onEvent(event);
     }
+    throw new Error(`${director}: the agent closed the event stream`);
+  };
+  const source: PoolSource = { targets: [target], connect: (host) => connect(host, { signal }) };
+  while (!signal.aborted) {
+    const [failure] = await withDirectorPool(source, (pool) => {
+      // Without this, Ctrl-C would wait for the timeout of a silent connection.
+      const listener = addAbortListener(signal, () => void pool.close());
+      return pool.eachAgent(follow).finally(() => listener[Symbol.dispose]());
+    });
+    if (failure !== undefined && !isLost && !signal.aborted) onLost(failure);
+    isLost = true;
     await pause(pauseMs, undefined, { signal }).catch(() => undefined);
     pauseMs = Math.min(MAX_RETRY_DELAY_MS, pauseMs * 2);
   }
@@ -80,12 +85,12 @@ export async function followEvents(
  */
 async function* streamEvents(
   connection: Connection,
-  { wanted }: Target,
+  director: string,
   path: string,
   signal: AbortSignal,
   onLine?: () => void,
 ): AsyncGenerator<AgentEvent, void, undefined> {
-  const client = createAgentClient(wanted.host, createDialer(connection));
+  const client = createAgentClient(director, createDialer(connection));
   for await (const line of client.stream(path, { signal })) {
     onLine?.();
     const event = agentEvent.safeParse(line);

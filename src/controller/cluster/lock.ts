@@ -97,6 +97,15 @@ export async function acquireLock(
   return { release };
 }
 
+/**
+ * Moves a run's lock to its new connection to a director. The shell of the old one may still hold it.
+ * @throws LockHeldError, HostError, ConnectionFailure
+ */
+export async function replaceLock(connection: Connection, holder: LockHolder): Promise<Lock> {
+  await unlock(connection, buildReleaseScript(FOLDER, holder.token));
+  return acquireLock([connection], holder, { waitMs: 0 });
+}
+
 async function acquireOnHost(connection: Connection, holder: LockHolder, options: LockOptions): Promise<void> {
   const { waitMs = DEFAULT_WAIT_MS, signal, onWait } = options;
   const host = connection.host.name;

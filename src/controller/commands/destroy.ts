@@ -5,10 +5,11 @@ import { formatExportCommand, listUnmanagedRealservers } from '../../model/confi
 import { destroyHosts, listRemainingModules } from '../cluster/destroy/destroy.ts';
 import { planDestroy } from '../cluster/destroy/destroy-host.ts';
 import { findEmptyRealservers } from '../cluster/destroy/empty-realservers.ts';
-import { findInUseReasons, type InUseReason } from '../cluster/destroy/hosts-in-use.ts';
+import { findInUseReasons, type InUseReason, toUnknownUse } from '../cluster/destroy/hosts-in-use.ts';
 import type { HostFailure } from '../cluster/host-failure.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/cluster-snapshot.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
+import { listHungDirectors } from '../cluster/read-director.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
 import { describeLeftOver } from '../cluster/removed-hosts/removed-hosts-plan.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
@@ -196,7 +197,10 @@ async function buildDestroyPlan(
   return {
     plans,
     failures,
-    needs: findInUseReasons(config, collectAgentStates(hostSnapshots), leaving, empty),
+    needs: [
+      ...(leaving.length === 0 ? [] : listHungDirectors(hostSnapshots).map(toUnknownUse)),
+      ...findInUseReasons(config, collectAgentStates(hostSnapshots), leaving, empty),
+    ],
     empty,
     only: plans.map(({ host }) => host),
   };

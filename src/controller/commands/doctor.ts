@@ -15,6 +15,7 @@ import type { ClusterEvidence } from '../cluster/doctor/diagnostic-data.ts';
 import type { Finding } from '../cluster/doctor/finding.ts';
 import { formatSupportBundle } from '../cluster/doctor/support-bundle.ts';
 import { maskTopology } from '../cluster/history/topology-text.ts';
+import { toDirectorView } from '../cluster/read-director.ts';
 import { closeHostConnections } from '../cluster/read-hosts.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
@@ -91,7 +92,7 @@ async function run(options: DoctorOptions): Promise<number> {
 /** A share is no finding unless it is 0, but the operator may know what to expect. */
 function printAnnouncements({ hosts }: ClusterEvidence, output: Output): void {
   const views = hosts.flatMap(({ host, wanted, read }) =>
-    wanted.director === null ? [] : [{ director: host, state: read?.facts.agent?.state ?? null, silence: null }],
+    wanted.director === null ? [] : [toDirectorView(host, read?.facts.agent)],
   );
   for (const rows of [buildAnnouncementRows(views), buildSessionRows(views)])
     if (rows.length > 1) output.text(`${formatTable(rows)}\n`);

@@ -11,9 +11,9 @@ import {
   matchesEventFilter,
   sortEvents,
 } from '../../model/status/filter-and-sort-events.ts';
-import { withConnectDeadline } from '../cluster/connect-deadline.ts';
+import { toUrgent } from '../cluster/connect-deadline.ts';
+import type { PoolSource } from '../cluster/director-pool.ts';
 import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
-import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
 import type { Target } from '../cluster/read-hosts.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
@@ -76,7 +76,7 @@ async function run(options: EventsOptions): Promise<number> {
   const { config, targets, connect } = await openCluster(options, { isReadOnly: true, needsSecrets: false });
   const directors = targets.filter(({ wanted }) => wanted.director !== null);
   await requireKnownNames(config, filter, async () =>
-    (await fetchAllEvents(directors, withConnectDeadline(connect))).flatMap((result) =>
+    (await fetchStoredEvents(toUrgent({ targets, connect }))).flatMap((result) =>
       Array.isArray(result) ? result : [],
     ),
   );
@@ -88,7 +88,7 @@ async function run(options: EventsOptions): Promise<number> {
   };
   return options.follow
     ? runUntilInterrupted((signal) => followAllDirectors(directors, connect, { show, output, signal }))
-    : printStoredEvents(directors, withConnectDeadline(connect), show, output);
+    : printStoredEvents(toUrgent({ targets, connect }), show, output);
 }
 
 function parseEventFilter({ since, instance, service, realserver, level }: EventsOptions): EventFilter {
@@ -104,27 +104,17 @@ function parseEventFilter({ since, instance, service, realserver, level }: Event
   };
 }
 
-function fetchAllEvents(directors: readonly Target[], connect: Connect): Promise<(AgentEvent[] | HostFailure)[]> {
-  const { signal } = new AbortController();
-  return Promise.all(
-    directors.map((target) =>
-      fetchStoredEvents(target, connect, signal).catch((error: unknown) => toHostFailure(target.wanted.host, error)),
-    ),
-  );
-}
-
 /** Prints the stored events. An unreachable director causes a warning; the events of the others are still shown. */
 async function printStoredEvents(
-  directors: readonly Target[],
-  connect: Connect,
+  source: PoolSource,
   show: (events: readonly AgentEvent[]) => void,
   output: Output,
 ): Promise<number> {
-  const results = await fetchAllEvents(directors, connect);
+  const results = await fetchStoredEvents(source);
   show(sortEvents(results.flatMap((result) => (Array.isArray(result) ? result : []))));
   const failures = results.flatMap((result) => (Array.isArray(result) ? [] : [result]));
   for (const { message, hints } of failures) output.warn([message, ...hints].join('\n  '));
-  return failures.length < directors.length ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
+  return failures.length < results.length ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
 }
 
 /**

@@ -1,6 +1,7 @@
 /** `lvsctl lock`: shows who holds the cluster lock, and releases the lock of a stuck run. */
 
 import { Command } from 'commander';
+import { withDirectorPool } from '../cluster/director-pool.ts';
 import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
 import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
 import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
@@ -52,7 +53,7 @@ export function lockCommand(): Command {
 
 interface DirectorLock {
   readonly director: string;
-  readonly connection: Connection | null;
+  readonly connection?: Connection;
   readonly lock: LockStatus | null;
   readonly failure: HostFailure | null;
 }
@@ -75,7 +76,7 @@ async function release(options: ReleaseOptions): Promise<number> {
         );
       return Promise.all(
         locks.map(async (entry) => {
-          if (entry.lock === null || entry.connection === null) return entry;
+          if (entry.lock === null || entry.connection === undefined) return entry;
           try {
             await breakLock(entry.connection);
             return entry;
@@ -100,19 +101,16 @@ async function withLocks(
     isReadOnly: resultField === 'held',
     needsSecrets: false,
   });
-  const directors = targets.filter(({ wanted }) => wanted.director !== null);
-  const locks = await Promise.all(
-    directors.map(async ({ wanted: { host: director }, connection: host }): Promise<DirectorLock> => {
-      let connection: Connection | null = null;
-      try {
-        connection = await connect(host);
-        return { director, connection, lock: await inspectLock(connection), failure: null };
-      } catch (error) {
-        return { director, connection, lock: null, failure: toHostFailure(director, error) };
-      }
-    }),
-  );
-  try {
+  return withDirectorPool({ targets, connect }, async (pool) => {
+    const found = await pool.each(async (connection, director) => ({
+      director,
+      connection,
+      lock: await inspectLock(connection),
+      failure: null,
+    }));
+    const locks = found.map(
+      (own): DirectorLock => ('kind' in own ? { director: own.host, lock: null, failure: own } : own),
+    );
     const done = await work(locks);
     output.document({
       schema: 1,
@@ -131,9 +129,7 @@ async function withLocks(
         );
     }
     return toExitCode(done.map(({ failure }): Outcome => failure?.kind ?? 'done'));
-  } finally {
-    await Promise.all(locks.map(({ connection }) => connection?.close().catch(() => undefined)));
-  }
+  });
 }
 
 const HOLDER_STATE_SUFFIXES = {

@@ -1,8 +1,10 @@
 /** `lvsctl metrics`: prints the agents' metrics in the Prometheus text format. */
 import { Command } from 'commander';
+import { isRead } from '../../model/status/director-view.ts';
 import { formatClusterMetrics } from '../../model/status/metrics.ts';
-import { withConnectDeadline } from '../cluster/connect-deadline.ts';
-import { closeDirectors, openDirectors, pollDirectors } from '../cluster/poll-directors.ts';
+import { toUrgent } from '../cluster/connect-deadline.ts';
+import { withDirectorPool } from '../cluster/director-pool.ts';
+import { formatWithHints } from '../cluster/host-failure.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
@@ -40,15 +42,12 @@ async function run(names: readonly string[], options: ClusterOptions): Promise<n
       `known directors: ${known.join(', ')}`,
     ]);
   const selected = directors.filter(({ wanted }) => names.length === 0 || names.includes(wanted.host));
-  const watched = await openDirectors(selected, withConnectDeadline(connect));
-  try {
-    const views = await pollDirectors(watched);
+  return withDirectorPool(toUrgent({ targets: selected, connect }), async (pool) => {
+    const views = await pool.poll();
     output.text(formatClusterMetrics(views).trimEnd());
     output.document({ schema: 1, text: formatClusterMetrics(views) });
-    for (const { silence } of views) if (silence !== null) output.warn(silence);
-    if (views.some(({ state }) => state !== null)) return EXIT.success;
-    return toExitCode(watched.map(({ failure }) => failure?.kind ?? 'failed'));
-  } finally {
-    await closeDirectors(watched);
-  }
+    const failures = pool.listFailures(views);
+    for (const failure of failures) output.warn(formatWithHints(failure));
+    return views.some(isRead) ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
+  });
 }

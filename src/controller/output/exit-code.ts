@@ -61,9 +61,14 @@ const RANK: ReadonlyMap<Outcome, number> = new Map(RANKS.map(([outcome], rank) =
 export function toExitCode(outcomes: Iterable<Outcome>): ExitCode {
   let worst: Outcome = 'done';
   for (const outcome of outcomes) {
-    if ((RANK.get(outcome) ?? 0) > (RANK.get(worst) ?? 0)) worst = outcome;
+    if (compareOutcomes(outcome, worst) > 0) worst = outcome;
   }
   return CODES.get(worst) ?? EXIT.unexpected;
+}
+
+/** Sorts from the least serious outcome to the most serious one. */
+export function compareOutcomes(a: Outcome, b: Outcome): number {
+  return (RANK.get(a) ?? 0) - (RANK.get(b) ?? 0);
 }
 
 /** Converts the exit code of a failure to the corresponding outcome. */

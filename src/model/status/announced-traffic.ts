@@ -5,6 +5,8 @@
 import { memoize } from '../memoize.ts';
 import type { AgentState, ServiceState } from './agent-state.ts';
 import type { AnnouncementState } from './bgp-state.ts';
+import type { DirectorView } from './director-view.ts';
+import { isUnread, listReadStates } from './director-view.ts';
 
 /** The kernel's estimates, per second. */
 export interface AnnouncedTraffic {
@@ -61,13 +63,9 @@ export function isSilentForPeers(director: string, states: readonly AgentState[]
 }
 
 /** Formats a director's share of the packets: `-` without traffic, and `?` if a running director does not respond. */
-export function formatShare(
-  state: AgentState,
-  announcement: string,
-  views: readonly { readonly director: string; readonly state: AgentState | null }[],
-): string {
-  const states = views.flatMap((view) => view.state ?? []);
-  if (views.some((view) => view.state === null && !isSilentForPeers(view.director, states))) return '?';
+export function formatShare(state: AgentState, announcement: string, views: readonly DirectorView[]): string {
+  const states = listReadStates(views);
+  if (views.some((view) => isUnread(view) && !isSilentForPeers(view.director, states))) return '?';
   const total = states.reduce((sum, other) => sum + getAnnouncedTraffic(other, announcement).packets, 0);
   return total === 0 ? '-' : `${Math.round((100 * getAnnouncedTraffic(state, announcement).packets) / total)}%`;
 }

@@ -4,7 +4,8 @@ import { memoize } from '../memoize.ts';
 import type { AgentState } from './agent-state.ts';
 import { formatShare } from './announced-traffic.ts';
 import type { AnnouncementState, SessionState } from './bgp-state.ts';
-import type { DirectorView } from './status-tables.ts';
+import type { DirectorView } from './director-view.ts';
+import { isRead, isUnread, listReadStates } from './director-view.ts';
 
 const indexByName = memoize((all: readonly AnnouncementState[]) => new Map(all.map((own) => [own.name, own])));
 const collectExported = memoize((all: readonly SessionState[]) => new Set(all.flatMap(({ exported }) => exported)));
@@ -44,11 +45,12 @@ export function formatTooFewDirectors(announcement: string, left: number, needed
 
 /** Builds the table of announcements for `lvsctl status`, starting with the header row. */
 export function buildAnnouncementRows(views: readonly DirectorView[]): string[][] {
-  const names = new Set(views.flatMap(({ state }) => state?.bgp?.announcements.map(({ name }) => name) ?? []));
+  const names = new Set(listReadStates(views).flatMap(({ bgp }) => bgp?.announcements.map(({ name }) => name) ?? []));
   const rows = [...names].flatMap((name) =>
-    views.flatMap(({ director, state }) => {
+    views.flatMap((view) => {
+      if (isUnread(view)) return [[name, view.director, 'unknown', '', '', '', '']];
+      const { director, state } = view;
       const own = findAnnouncement(state, name);
-      if (state === null) return [[name, director, 'unknown', '', '', '', '']];
       if (own === undefined) return [];
       const [exported, share] = [formatExported(state, own), formatShare(state, name, views)];
       return [[name, director, own.state, exported, share, own.tableDigest, formatVips(own.vips)]];
@@ -72,14 +74,16 @@ export function formatVips(vips: readonly string[]): string {
 
 /** Builds the table of BGP sessions for `lvsctl status`, starting with the header row. */
 export function buildSessionRows(views: readonly DirectorView[]): string[][] {
-  const rows = views.flatMap(({ director, state }) =>
-    (state?.bgp?.sessions ?? []).map(({ peer, address, isEstablished, bfd }) => [
-      peer,
-      director,
-      address,
-      isEstablished ? 'established' : 'down',
-      bfd,
-    ]),
-  );
+  const rows = views
+    .filter(isRead)
+    .flatMap(({ director, state }) =>
+      (state.bgp?.sessions ?? []).map(({ peer, address, isEstablished, bfd }) => [
+        peer,
+        director,
+        address,
+        isEstablished ? 'established' : 'down',
+        bfd,
+      ]),
+    );
   return [['BGP peer', 'Director', 'Address', 'Session', 'BFD'], ...rows];
 }

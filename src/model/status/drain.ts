@@ -1,6 +1,8 @@
 /** Reads drains and remaining connections from an agent's state, and formats them for `lvsctl status`. */
 import { formatDestinationLabel } from '../destination-label.ts';
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
+import type { DirectorView } from './director-view.ts';
+import { listReadStates } from './director-view.ts';
 
 /**
  * The numbers of a realserver's entries in the IPVS connection table. `persistent` counts persistence templates. There
@@ -75,17 +77,12 @@ export function isManualWeight({ weight, reason }: Pick<OverrideState, 'weight' 
   return weight > 0 || reason === ZERO_WEIGHT_REASON || (reason?.startsWith(`${ZERO_WEIGHT_REASON}: `) ?? false);
 }
 
-interface View {
-  readonly director: string;
-  readonly state: AgentState | null;
-}
-
 /**
  * Builds the rows of the drain table, starting with the header row. Each row describes one drain or weight override,
  * and lists the directors on which it is set.
  */
-export function buildDrainRows(views: readonly View[]): string[][] {
-  const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
+export function buildDrainRows(views: readonly DirectorView[]): string[][] {
+  const states = listReadStates(views);
   const known = states.flatMap(({ director, overrides }) => overrides.map((override) => ({ director, override })));
   const groups = Map.groupBy(known, ({ override }) => JSON.stringify([override.realserver, override.service]));
   const rows = [...groups.values()].map((entries) => {

@@ -2,7 +2,8 @@
 
 import type { AgentState } from './agent-state.ts';
 import { listLeasedVips } from './announcements.ts';
-import type { DirectorView } from './status-tables.ts';
+import type { DirectorView } from './director-view.ts';
+import { findReadState, listReadStates } from './director-view.ts';
 
 export interface ExternalVipHolder {
   readonly director: string;
@@ -42,9 +43,9 @@ export function countServingRoles(state: AgentState | null | undefined): number 
 
 /** Builds the table of external VIPs for `lvsctl status`, starting with the header row. */
 export function buildExternalVipRows(views: readonly DirectorView[]): string[][] {
-  const rows = listExternalVips(views.map(({ state }) => state)).flatMap((vip) =>
-    views.map(({ director, state }) => {
-      const device = findExternalVipInterface(state, vip);
+  const rows = listExternalVips(listReadStates(views)).flatMap((vip) =>
+    views.map(({ director }) => {
+      const device = findExternalVipInterface(findReadState(views, director), vip);
       if (device === undefined) return [vip, director, 'unknown', ''];
       return [vip, director, device === null ? 'absent' : 'present', device ?? ''];
     }),

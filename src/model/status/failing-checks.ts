@@ -6,22 +6,16 @@
 import { formatDestinationLabel } from '../destination-label.ts';
 import { formatCount } from '../input-limits.ts';
 import { mergeRepeats } from '../repeated-lines.ts';
-import type { AgentState } from './agent-state.ts';
+import type { DirectorView } from './director-view.ts';
+import { isRead } from './director-view.ts';
 import { formatUtcTime } from './drain.ts';
-
-interface View {
-  readonly director: string;
-  readonly state: AgentState | null;
-}
 
 /**
  * Builds the rows of the table, starting with the header row. Each row shows a failing health check, the directors on
  * which it fails, and when the failure began.
  */
-export function buildFailingCheckRows(views: readonly View[]): string[][] {
-  const responding = views.flatMap(({ director, state }) =>
-    state === null ? [] : [{ director, checks: state.checks }],
-  );
+export function buildFailingCheckRows(views: readonly DirectorView[]): string[][] {
+  const responding = views.filter(isRead).map(({ director, state }) => ({ director, checks: state.checks }));
   const failing = responding.flatMap(({ director, checks }) =>
     checks.filter(({ verdict }) => verdict === 'down').map((check) => ({ director, check })),
   );

@@ -10,6 +10,8 @@ import type {
   ServiceState,
 } from './agent-state.ts';
 import { buildBgpFamilies } from './bgp-metrics.ts';
+import type { DirectorView } from './director-view.ts';
+import { isRead } from './director-view.ts';
 import { buildStateSamples, buildTableFamilies, gauge, type Row } from './metric-tables.ts';
 import { formatExposition, type MetricFamily, type Sample } from './prometheus-format.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
@@ -39,18 +41,16 @@ export function formatMetrics(state: AgentState, usage?: ProcessUsage): string {
  * Formats the metrics of several directors. Each series gets a `director` label. The metric `lvs_director_up` is 0 for
  * directors that did not respond.
  */
-export function formatClusterMetrics(
-  views: readonly { readonly director: string; readonly state: AgentState | null }[],
-): string {
+export function formatClusterMetrics(views: readonly DirectorView[]): string {
   const families = new Map<string, MetricFamily>();
   const add = (director: string, family: MetricFamily): void => {
     const samples = family.samples.map(({ labels, value }) => ({ labels: { director, ...labels }, value }));
     const before = families.get(family.name)?.samples ?? [];
     families.set(family.name, { ...family, samples: [...before, ...samples] });
   };
-  for (const { director, state } of views) {
-    add(director, buildDirectorUpFamily(state !== null));
-    for (const family of state === null ? [] : buildFamilies(state)) add(director, family);
+  for (const view of views) {
+    add(view.director, buildDirectorUpFamily(isRead(view)));
+    if (isRead(view)) for (const family of buildFamilies(view.state)) add(view.director, family);
   }
   return formatExposition([...families.values()]);
 }

@@ -1,8 +1,10 @@
 /** Builds the tables of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
 
 import { formatEndpoint } from '../address.ts';
-import type { AgentState, DestinationState, InstanceState, ServiceState } from './agent-state.ts';
-import { buildUnmanagedRow, type UnmanagedDirector } from './keepalived-director-status.ts';
+import type { DestinationState, InstanceState, ServiceState } from './agent-state.ts';
+import type { DirectorView } from './director-view.ts';
+import { isUnread, listReadStates } from './director-view.ts';
+import { buildUnmanagedRow } from './keepalived-director-status.ts';
 import { describeHmacState } from './vrrp-hmac-status.ts';
 import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
@@ -47,34 +49,24 @@ function formatDestinationLine({ address, port, forward, weight, active, inactiv
   return `  -> ${where} ${how} ${String(weight).padEnd(6)} ${String(active).padEnd(10)} ${inactive}`;
 }
 
-/** The result of polling one director. */
-export interface DirectorView {
-  readonly director: string;
-  readonly state: AgentState | null;
-  /** The reason why the director's state could not be read. null if there was no error. */
-  readonly silence: string | null;
-  /** Details about a director that runs keepalived instead of an agent. Absent for other directors. */
-  readonly foreign?: UnmanagedDirector;
-}
-
 /**
  * Builds the rows of the VRRP table, starting with the header row. There is one row for each combination of instance
  * and director.
  */
 export function buildVrrpRows(views: readonly DirectorView[]): string[][] {
-  const names = [...new Set(views.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []))];
+  const names = [...new Set(listReadStates(views).flatMap(({ vrrp }) => vrrp.instances.map(({ name }) => name)))];
   const rows = names.flatMap((name) => views.map((view) => buildVrrpRow(name, view, views)));
   return [['Instance', 'VRID', 'Director', 'State', 'Prio', 'Since (UTC)', 'VIPs', 'Cause'], ...rows];
 }
 
-function buildVrrpRow(
-  name: string,
-  { director, state, foreign }: DirectorView,
-  views: readonly DirectorView[],
-): string[] {
-  if (foreign !== undefined) return buildUnmanagedRow(name, director, foreign, listStates(views));
-  const instance = state?.vrrp.instances.find((candidate) => candidate.name === name);
-  if (!instance) return [name, '', director, state ? 'not a member' : 'unknown', '', '', '', ''];
+function buildVrrpRow(name: string, view: DirectorView, views: readonly DirectorView[]): string[] {
+  const { director } = view;
+  if (isUnread(view))
+    return view.foreign === undefined
+      ? [name, '', director, 'unknown', '', '', '', '']
+      : buildUnmanagedRow(name, director, view.foreign, listReadStates(views));
+  const instance = view.state.vrrp.instances.find((candidate) => candidate.name === name);
+  if (!instance) return [name, '', director, 'not a member', '', '', '', ''];
   const held = instance.state === 'MASTER' ? formatHeldVips(instance) : '';
   const since = new Date(instance.since).toISOString().slice(0, 19).replace('T', ' ');
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
@@ -82,10 +74,6 @@ function buildVrrpRow(
   const why = [cause, ...describePriorityAdjustments(instance.trackers), ...describeHmacState(instance)].join('; ');
   const role = formatRole(instance, views);
   return [name, String(instance.vrid), director, role, String(instance.priority), since, held, why];
-}
-
-function listStates(views: readonly DirectorView[]): (AgentState | null)[] {
-  return views.map(({ state }) => state);
 }
 
 function formatHeldVips({ vips, virtualMac }: InstanceState): string {
@@ -103,7 +91,9 @@ function formatRole(
 ): string {
   if (handingOver !== undefined) return `${state} (handing over)`;
   if (lameDuckUntil === undefined) return state;
-  const relays = views.flatMap((view) => view.state?.relays ?? []).filter((relay) => relay.instance === name);
+  const relays = listReadStates(views)
+    .flatMap((state) => state.relays ?? [])
+    .filter((relay) => relay.instance === name);
   const count = relays.reduce((sum, { connections }) => sum + connections, 0);
   return `${state} (lame duck${relays.length === 0 ? '' : `, ${count} connection${count === 1 ? '' : 's'}`})`;
 }

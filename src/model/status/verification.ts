@@ -18,6 +18,8 @@ export const verificationFinding = z.object({
   message: z.string(),
   /** Commands or instructions that fix the problem. */
   hints: z.array(z.string()),
+  /** Set if a path was not tested because the director did not answer. */
+  unread: z.literal(true).optional(),
 });
 
 export type VerificationFinding = z.infer<typeof verificationFinding>;

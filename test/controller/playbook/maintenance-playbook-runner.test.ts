@@ -47,15 +47,15 @@ const context: WorkContext = {
 describe('a playbook as maintenance work', () => {
   it('runs only on the given hosts, and counts as done until its record is deleted or its variables change', async () => {
     const work = createWork(`{ name: upgrade, command: 'true' }`);
-    expect(await work.finished(['web1'])).toEqual(new Set());
+    expect(await work.finished(['web1'])).toEqual(new Map());
     expect(await work.perform(['web1'], context)).toEqual(new Map([['web1', { outcome: 'done', note: null }]]));
     expect(output).toEqual(['web1| upgrade: changed']);
-    expect(await work.finished(['web1'])).toEqual(new Set(['web1']));
+    expect(await work.finished(['web1'])).toEqual(new Map([['web1', expect.closeTo(Date.now(), -6)]]));
     expect(await createWork(`{ name: upgrade, command: 'true' }`, { version: 2 }).finished(['web1'])).toEqual(
-      new Set(),
+      new Map(),
     );
     await work.forget(['web1']);
-    expect(await work.finished(['web1'])).toEqual(new Set());
+    expect(await work.finished(['web1'])).toEqual(new Map());
   });
 
   it('reports the host and task that failed', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AgentState, InstanceState, ServiceState } from '../../../src/model/status/agent-state.ts';
-import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../src/model/status/status-tables.ts';
+import type { DirectorView } from '../../../src/model/status/director-view.ts';
+import { buildVrrpRows, formatIpvsTable } from '../../../src/model/status/status-tables.ts';
 import { agentState, instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 import { collectClusterAlarms } from './cluster-alarms.ts';
 
@@ -128,7 +129,7 @@ describe('a hand-over', () => {
 
 describe('a director that still runs keepalived', () => {
   const foreign = { program: 'keepalived' as const, addresses: ['10.77.1.12'] };
-  const unmanaged = { director: 'lb2', state: null, silence: null, foreign };
+  const unmanaged = { director: 'lb2', silence: 'it runs keepalived', foreign };
   const receivingView = (agoMs: number, priority = 100) => {
     const at = Date.now();
     const lastAdvert = { source: '10.77.1.12', priority, at: at - agoMs };

@@ -11,7 +11,8 @@ import {
 } from '../../../model/status/announced-traffic.ts';
 import { listExportedVips } from '../../../model/status/announcements.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, isRead } from '../../../model/status/director-view.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { HostError } from '../host-failure.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
@@ -25,6 +26,13 @@ const QUIET_MS = Math.max(4_000, SYNC_FLUSH_MS);
 const POLL_MS = 500;
 /** With this many new connections per second, some must reach another director within {@link QUIET_MS}. */
 const STEADY_CONNECTIONS = 3;
+/**
+ * The other directors must get at least this share of the first packets of new connections. Less can be stray packets,
+ * such as probes.
+ */
+const MIN_MOVED_SHARE = 0.5;
+/** What a client sends in a short connection. A long one counts as several. */
+const PACKETS_PER_CONNECTION = 5;
 
 export interface WithdrawalOptions {
   readonly agent: DirectorAgent;
@@ -116,22 +124,32 @@ async function undoIfTrafficIsLost(
 ): Promise<WithdrawalProblem | null> {
   if (request === null || before.bgp?.withdrawal !== undefined) return null;
   const [own, othersNow] = await Promise.all([agent.state(), readViews()]);
-  const count = (views: readonly DirectorView[], name: string): number =>
-    views.reduce(
-      (sum, { director, state }) => sum + (state && director !== agent.name ? countPackets(state, name) : 0),
+  const others = othersNow.filter(({ director }) => director !== agent.name);
+  const pairs = others.filter(isRead).flatMap(({ director, state }) => {
+    const earlier = findReadState(othersBefore, director);
+    return earlier === null ? [] : [{ director, earlier, state }];
+  });
+  const countMoved = (name: string): number =>
+    pairs.reduce(
+      (sum, { earlier, state }) => sum + Math.max(0, countPackets(state, name) - countPackets(earlier, name)),
       0,
     );
-  const lost = before.bgp?.announcements.find(
-    ({ name }) =>
-      getAnnouncedTraffic(before, name).connections >= STEADY_CONNECTIONS &&
+  const lost = before.bgp?.announcements.find(({ name }) => {
+    const { connections, packets } = getAnnouncedTraffic(before, name);
+    return (
+      connections >= STEADY_CONNECTIONS &&
       countPackets(own, name) > countPackets(before, name) &&
-      count(othersNow, name) === count(othersBefore, name),
-  );
+      countMoved(name) < (Math.max(connections, packets / PACKETS_PER_CONNECTION) * QUIET_MS * MIN_MOVED_SHARE) / 1000
+    );
+  });
   if (lost === undefined) return null;
   await agent.post('/v1/announce', {});
+  const unread = others.filter(({ director }) => !pairs.some((pair) => pair.director === director));
+  const caveat =
+    unread.length === 0 ? '' : ` that answers (${unread.map(({ director }) => director).join(', ')} could not be read)`;
   return {
     outcome: 'undone',
-    why: `the traffic of ${lost.name} reached no other director, so the withdrawal of ${agent.name} was undone`,
+    why: `the traffic of ${lost.name} reached no other director${caveat}, so the withdrawal of ${agent.name} was undone`,
     hints: ['check that the routers accept the routes of the other directors'],
   };
 }

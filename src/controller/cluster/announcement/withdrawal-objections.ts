@@ -6,7 +6,8 @@ import type { AnnouncementConfig, BgpConfig } from '../../../model/config/bgp-sc
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { collectAnnouncedVips, formatTooFewDirectors, listLeasedVips } from '../../../model/status/announcements.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { concernsAnnouncement } from '../verify/state-finding.ts';
 
@@ -50,7 +51,7 @@ export function findWithdrawalObjections(
     const { name, vips, directors, minDirectors } = announcement;
     const lost = directors.includes(leaving.director) ? [] : vips.filter((vip) => routed.has(vip));
     if (lost.length === 0) return [];
-    const others = views.flatMap(({ director, state }) => (directors.includes(director) && state) || []);
+    const others = listReadStates(views.filter(({ director }) => directors.includes(director)));
     const announcers = others.filter((state) => lost.every((vip) => collectAnnouncedVips(state, isManaged).has(vip)));
     const broken = announcers.flatMap(({ director }) => faults.get(director) ?? []);
     const isServing = lost.some((vip) => announced.has(vip));

@@ -6,7 +6,8 @@
 
 import { findPreviousService } from '../../../model/config/find-service.ts';
 import { formatCount } from '../../../model/input-limits.ts';
-import type { AgentState, UndoneTrial } from '../../../model/status/agent-state.ts';
+import type { UndoneTrial } from '../../../model/status/agent-state.ts';
+import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import { formatUndoneTrial } from '../../../model/status/trial.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -69,7 +70,7 @@ export class ApplyVerifier {
           this.access.config.services,
           (_service, { name }) => changing.length > 0 || changedHosts.all.has(name),
         );
-      const isFirstApply = views.every(({ state }) => state === null);
+      const isFirstApply = views.every(isUnread);
       const previous = this.#baseline?.config ?? (isFirstApply ? { services: [] } : this.access.config);
       const added = this.access.config.services.filter(
         (service) => findPreviousService(previous, service) === undefined,
@@ -95,14 +96,14 @@ export class ApplyVerifier {
       const access = { ...this.access, awaited: [director] };
       const verdict = await this.#findRegressions(run, host, access, baseline);
       if (verdict.findings.length > 0) return this.#refuse(run, host, verdict);
-      if (getState(verdict.views, director)?.config.hash !== run.shared.configHash)
+      if (findReadState(verdict.views, director)?.config.hash !== run.shared.configHash)
         return this.#stopUnverified(run, host, verdict.views);
       try {
         await confirmTrial(run, host);
         return true;
       } catch (error) {
         const views = await readDirectors(access);
-        if (findUndoneTrial(getState(views, director), run.shared.configHash) === undefined) throw error;
+        if (findUndoneTrial(findReadState(views, director), run.shared.configHash) === undefined) throw error;
         return this.#stopUnverified(run, host, views);
       }
     });
@@ -111,11 +112,13 @@ export class ApplyVerifier {
   /** A canary that cannot be read, or that no longer runs the new configuration, has not passed. */
   async #stopUnverified(run: Run, host: HostRun, views: Verification['views']): Promise<false> {
     const name = host.target.wanted.host;
-    const { state, silence } = views.find(({ director }) => director === name) ?? {};
+    const state = findReadState(views, name);
     const undone = findUndoneTrial(state, run.shared.configHash);
     if (state) setAgentState(host, state);
     if (undone !== undefined) return this.#stopAfterUndo(run, host, undone, views);
-    const cause = silence ?? 'it no longer runs the new configuration';
+    const cause =
+      views.filter(isUnread).find(({ director }) => director === name)?.silence ??
+      'it no longer runs the new configuration';
     const hint = 'apply again when lvsctl status can read this director';
     return failHost(
       run,
@@ -132,6 +135,7 @@ export class ApplyVerifier {
     const { config } = this.access;
     const [firstHost] = hosts.toSorted((a, b) => Number(isDirector(b)) - Number(isDirector(a)));
     const unprepared = isPartOfApply ? findUnpreparedHosts(run) : new Set<string>();
+    const required = hosts.flatMap(({ target, facts }) => (facts.agent?.state ? target.wanted.host : []));
     const isRelevant = (finding: VerificationFinding): boolean => !dependsOnUnprepared(config, finding, unprepared);
     return this.#reportErrors(run, firstHost, async () => {
       const { findings, views } = await verifyCluster(this.access, {
@@ -145,12 +149,12 @@ export class ApplyVerifier {
         run,
         this.access,
         views,
-        views.flatMap(({ director, state }) => (state ? [director] : [])),
+        views.filter(isRead).map(({ director }) => director),
       );
       const report = judgeVerification(
         config,
         { findings: [...findings, ...paths].filter(isRelevant), views },
-        this.#history,
+        { ...this.#history, required },
       );
       this.#result = { ...report, restored: [] };
       const failure = report.findings.find(({ severity }) => severity === 'failure');
@@ -176,11 +180,11 @@ export class ApplyVerifier {
       ...listJoiningInstances(host.facts.agent?.state),
     ];
     const isUpdated = (views: Verification['views']) =>
-      getState(views, director)?.config.hash === run.shared.configHash;
+      findReadState(views, director)?.config.hash === run.shared.configHash;
     const judge = ({ findings, views }: Verification): VerificationFinding[] => {
       if (!isUpdated(views)) return [];
       const unchanged = views.flatMap((view) =>
-        view.state?.config.hash === run.shared.configHash ? [] : [view.director],
+        isRead(view) && view.state.config.hash === run.shared.configHash ? [] : [view.director],
       );
       const relevant = findings.filter((finding) => !dependsOnUnprepared(config, finding, unprepared));
       return findRegressions(baseline, { director, config, unchanged, heldInstances }, relevant);
@@ -217,7 +221,7 @@ export class ApplyVerifier {
   ): Promise<VerificationFinding[]> {
     if (this.access.config.services.length === 0) return [];
     const describeConditions = (director: string): string => {
-      const state = getState(views, director);
+      const state = findReadState(views, director);
       const hosts = run.hosts.filter(
         ({ target: { wanted } }) =>
           wanted.host === director || wanted.director === null || wanted.placed.vips.length > 0,
@@ -284,8 +288,4 @@ export class ApplyVerifier {
       return failHost(run, host, run.signal?.aborted ? interrupted : toHostFailure(name, error));
     }
   }
-}
-
-function getState(views: Verification['views'], director: string): AgentState | null {
-  return views.find((view) => view.director === director)?.state ?? null;
 }

@@ -10,6 +10,8 @@
  * without a rollback. The next run finds and applies the remaining changes.
  */
 
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import { narrowsReturnRoute } from '../../host/desired/combine-networks.ts';
 import type { RealserverNetwork } from '../../host/desired/desired-host.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
@@ -198,8 +200,10 @@ async function cleanUp(
   );
   const pending = [...others.filter((host) => hasPendingChanges(run, host)), ...directorsWithRemovals];
   if (pending.length === 0) return true;
-  const behind = (await readDirectors(access)).flatMap(({ director, state }) =>
-    state?.config.hash === run.shared.configHash && state.trial === undefined ? [] : director,
+  const behind = (await readDirectors(access)).flatMap((view) =>
+    isRead(view) && view.state.config.hash === run.shared.configHash && view.state.trial === undefined
+      ? []
+      : view.director,
   );
   if (behind.length > 0) {
     const names = pending.map(({ target }) => target.wanted.host).join(', ');
@@ -228,14 +232,12 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
  * connections.
  */
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[], time: PollClock): Promise<boolean> {
-  const findObstacle = ({ facts }: HostRun): string | null => {
-    const { leaving = [] } = facts.agent?.state?.ipvs ?? {};
-    return leaving.length === 0 ? null : `removed realservers still have connections: ${leaving.join(', ')}`;
-  };
+  const findObstacle = ({ ipvs: { leaving } }: AgentState): string | null =>
+    leaving.length === 0 ? null : `removed realservers still have connections: ${leaving.join(', ')}`;
   const wait = { intervalMs: POLL_MS, timeoutMs: REMOVAL_DRAIN_TIMEOUT_MS, isStale: true, canStop: true, time };
   const end = await waitForAgents(run, directors, { ...wait, findObstacle });
   if (typeof end === 'boolean') return end;
-  const message = `removed realservers still have connections, so their old settings were kept: ${end.host.facts.agent?.state?.ipvs.leaving.join(', ')}`;
+  const message = `${end.why}; the old settings of the realservers were kept`;
   const hint = 'run lvsctl apply again when lvsctl status no longer shows them as draining';
   return failHost(run, end.host, createHostFailure(end.host.target.wanted.host, message, [hint]));
 }

@@ -3,6 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { getSyncInterface, SYNC_FLUSH_MS } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import { countServingRoles } from '../../../model/status/external-vips.ts';
 import { planHostChanges } from '../../host/operations/host-changes.ts';
 import { restoreSysctls, setSysctls } from '../../host/operations/sysctls.ts';
@@ -50,9 +51,7 @@ export async function takeBaseline(
   changedHosts: ChangedHosts,
 ): Promise<ApplyBaseline | null> {
   // A director that --limit leaves out may still have the trial of an interrupted run.
-  const running = views.flatMap(({ director, state }) =>
-    state?.config.hash && !state.trial ? [{ director, state }] : [],
-  );
+  const running = views.filter(isRead).filter(({ state }) => state.config.hash && !state.trial);
   const reference = chooseReference(running, shared.configHash);
   if (reference === undefined) return null;
   const { hash, generation } = reference.state.config;

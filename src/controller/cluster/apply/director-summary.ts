@@ -1,5 +1,7 @@
 /** Says what each director runs after an apply that has not finished. */
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead, isUnread } from '../../../model/status/director-view.ts';
 import { formatRunningTrial, TRIAL_LIMIT_MS } from '../../../model/status/trial.ts';
 import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
 import type { HostRun, Run } from './execute-host-commands.ts';
@@ -19,13 +21,14 @@ export async function summarizeDirectors(run: Run, access: ClusterAccess): Promi
   const views = await readDirectors({ ...access, signal: undefined, awaited: [] }, PATIENCE_MS);
   return views.map((view) => {
     const host = run.hosts.find(({ target }) => target.wanted.host === view.director);
-    if (host !== undefined && view.state !== null) setAgentState(host, view.state);
-    return { director: view.director, isRead: view.state !== null, text: describeDirector(run, view, host) };
+    if (host !== undefined && isRead(view)) setAgentState(host, view.state);
+    return { director: view.director, isRead: isRead(view), text: describeDirector(run, view, host) };
   });
 }
 
-function describeDirector({ shared }: Run, { director, state }: DirectorView, host: HostRun | undefined): string {
-  if (state === null) return `${director} could not be read${describeUnread(shared.generation, host)}`;
+function describeDirector({ shared }: Run, view: DirectorView, host: HostRun | undefined): string {
+  if (isUnread(view)) return `${view.director} could not be read${describeUnread(shared.generation, host)}`;
+  const { director, state } = view;
   const [trial] = formatRunningTrial(state);
   if (trial !== undefined) return `${director}: ${trial}`;
   if (state.config.hash === '') return `${director} has no configuration`;

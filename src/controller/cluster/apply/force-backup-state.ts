@@ -9,7 +9,7 @@
  */
 
 import { listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
-import type { InstanceState } from '../../../model/status/agent-state.ts';
+import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
 import {
@@ -137,8 +137,8 @@ function isMaster(host: HostRun, instance: string): boolean {
  * @param withMaster - the instances that have a MASTER; no advertisements are expected for the other instances
  */
 async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
-  const findObstacle = (): string | null => {
-    const waiting = getRunningInstances(host).find(
+  const findObstacle = ({ vrrp }: AgentState): string | null => {
+    const waiting = vrrp.instances.find(
       ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
     );
     return waiting ? `no advertisements from the MASTER of ${waiting.name} since the update` : null;

@@ -4,6 +4,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { isSyncActive } from '../../../model/config/connection-sync.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
+import { findReadState, listReadStates } from '../../../model/status/director-view.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { findWithdrawalObjections } from '../announcement/withdrawal-objections.ts';
 import { createDirectorAgent } from '../director-agent.ts';
@@ -42,17 +43,13 @@ export async function guardAnnouncements(run: Run, host: HostRun, access: Cluste
   if (config.bgp === undefined || (hasAll && !isJoining(config, host))) return true;
   // The facts of the other directors can be older than their update.
   const views = await readDirectors(access);
-  const own = views.find(({ director }) => director === name)?.state ?? host.facts.agent?.state;
+  const own = findReadState(views, name) ?? host.facts.agent?.state;
   const refuse = (why: string, hint: string): boolean =>
     failHost(run, host, { ...createHostFailure(name, why, [hint]), kind: 'policy' });
   const [objection] = own ? findWithdrawalObjections(config, { ...own, director: name }, views) : [];
   if (objection !== undefined)
     return refuse(`cannot withdraw this director: ${objection}`, 'add or repair the other directors first');
-  const unaware = listUnawareDirectors(
-    config,
-    host,
-    views.flatMap(({ state }) => state ?? []),
-  ).join(', ');
+  const unaware = listUnawareDirectors(config, host, listReadStates(views)).join(', ');
   if (unaware === '' || !isSyncActive(config)) return true;
   return refuse(
     `cannot add this director: it could not copy the connections of ${unaware}, where it is not known yet`,

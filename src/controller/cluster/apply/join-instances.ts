@@ -5,6 +5,7 @@
 import { sharesRouterId } from '../../../model/config/vrrp-router-ids.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { AgentStateCore } from '../../../model/status/agent-state-core.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import { JOIN_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
@@ -61,9 +62,9 @@ async function readOtherDirectors(
   access: ClusterAccess,
 ): Promise<{ readonly director: string; readonly core: AgentStateCore | null }[]> {
   const views = (await readDirectors(access)).filter(({ director }) => director !== host.target.wanted.host);
-  return views.map(({ director, state }) => {
+  return views.map(({ director }) => {
     const agent = hosts.find(({ target }) => target.wanted.host === director)?.facts.agent ?? null;
-    return { director, core: state ?? getAgentCore(agent) };
+    return { director, core: findReadState(views, director) ?? getAgentCore(agent) };
   });
 }
 

@@ -1,6 +1,7 @@
 /** Returns the updated directors to their previous configuration after a change has made things worse. */
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import {
   renderAgentConfigFile,
@@ -45,8 +46,7 @@ export async function undoChange(
 ): Promise<{ readonly restored: string[]; readonly left: string[] }> {
   const { canary, baseline, factsBefore, views } = change;
   const directors = run.hosts.filter(isDirector);
-  const isSilent = ({ target }: HostRun): number =>
-    Number(!views.some(({ director, state }) => director === target.wanted.host && state !== null));
+  const isSilent = ({ target }: HostRun): number => Number(findReadState(views, target.wanted.host) === null);
   const updated = directors.filter(
     ({ facts, changed }) =>
       facts.agent?.state?.config.hash === run.shared.configHash &&

@@ -1,4 +1,6 @@
 /** Waits for a condition in the state of the agents, which it reads again into the facts of their hosts. */
+
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { agentFact } from '../../host/facts/agent-status.ts';
 import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
@@ -9,7 +11,7 @@ export interface AgentWait {
   readonly intervalMs: number;
   readonly timeoutMs: number;
   /** Returns what the host still waits for, or null. */
-  readonly findObstacle: (host: HostRun) => string | null;
+  readonly findObstacle: (state: AgentState) => string | null;
   /** Whether the facts are too old for the first look. */
   readonly isStale?: boolean;
   /** Whether a request to stop ends the wait. Otherwise only an abort does. */
@@ -17,7 +19,13 @@ export interface AgentWait {
   readonly time?: PollClock;
 }
 
-/** @returns the first host that still waits after the timeout; else whether the wait has succeeded */
+/** An agent that has just been started or changed can be busy. */
+const QUERY = { ...AGENT_QUERY, waitSeconds: { ...AGENT_QUERY.waitSeconds, min: 15 } };
+
+/**
+ * An agent that cannot be read is an obstacle too.
+ * @returns the first host that still waits after the timeout; else whether the wait has succeeded
+ */
 export async function waitForAgents(
   run: Run,
   hosts: readonly HostRun[],
@@ -30,7 +38,11 @@ export async function waitForAgents(
     read: async (isFirst) => {
       for (const host of isFirst && !isStale ? [] : hosts)
         if ((canStop && run.stopping()) || !(await refreshAgent(run, host))) return null;
-      return hosts.flatMap((host) => [findObstacle(host)].flatMap((why) => (why === null ? [] : [{ host, why }])));
+      return hosts.flatMap((host) => {
+        const { state, silence } = host.facts.agent ?? {};
+        const why = state ? findObstacle(state) : `the agent is not responding: ${silence ?? 'it is not running'}`;
+        return why === null ? [] : [{ host, why }];
+      });
     },
     isDone: (found) => !found?.length,
     onWait: (found) => found?.forEach(({ host, why }) => void reportActivity(run, host, `waiting: ${why}`)),
@@ -48,7 +60,7 @@ export async function waitForAgents(
  */
 export async function refreshAgent(run: Run, host: HostRun): Promise<boolean> {
   try {
-    const step = { name: agentFact.name, text: agentFact.script(AGENT_QUERY) };
+    const step = { name: agentFact.name, text: agentFact.script(QUERY) };
     const { steps } = await host.connection.runScript([step], run.signal ? { signal: run.signal } : {});
     host.facts = { ...host.facts, agent: agentFact.parse(steps[0]?.stdout ?? '') };
     return true;

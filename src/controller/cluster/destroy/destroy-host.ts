@@ -80,17 +80,21 @@ export async function uninstallAgent(run: Run, host: HostRun): Promise<boolean> 
   return runSteps(run, host, buildAgentRemovalSteps(host));
 }
 
+/** Starts a stopped or hung agent, because only the agent knows which IPVS services it manages. */
+async function startAgent(run: Run, host: HostRun): Promise<boolean> {
+  const { agent } = host.facts;
+  if (agent?.state != null || agent?.current == null) return true;
+  if (agent.isHung) reportActivity(run, host, `restarting the agent first: ${agent.silence}`);
+  const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || systemctl ${agent.isHung ? 'restart' : 'start'} lvs-agent.service 2>/dev/null\n:`;
+  return (await runSteps(run, host, [{ name: 'agent', text }])) && refreshAgent(run, host);
+}
+
 /** Makes the agent delete its IPVS services, stops it, and removes its firewall rules. */
 async function stopAgent(run: Run, host: HostRun, topology?: Config): Promise<boolean> {
   if (!ownsAgent(host)) return true;
   const { host: name } = host.target.wanted;
   reportActivity(run, host, 'stopping the agent');
-  // If the agent is stopped, start it. Only the agent knows which IPVS services it manages, and only the agent can
-  // remove them.
-  if (host.facts.agent?.state == null && host.facts.agent?.current != null) {
-    const text = `[ ! -e ${quote(AGENT_PATHS.config)} ] || systemctl start lvs-agent.service 2>/dev/null\n:`;
-    if (!(await runSteps(run, host, [{ name: 'agent', text }])) || !(await refreshAgent(run, host))) return false;
-  }
+  if (!(await startAgent(run, host))) return false;
   let config: Config | undefined;
   try {
     config = (await readRecords(name, host.connection, run.shared.digest)).running?.config ?? topology;

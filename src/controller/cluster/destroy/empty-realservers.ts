@@ -19,7 +19,7 @@ export async function findEmptyRealservers(
   if (targets.length === 0) return new Set();
   const connections = new Map(listConnections(hostSnapshots).map((connection) => [connection.host.name, connection]));
   const directors = [...connections].filter(([name]) => states.some(({ director }) => director === name));
-  const { realservers, failures } = await drain({
+  const { realservers } = await drain({
     config,
     targets,
     directors: new Map(directors.map(([name, connection]) => [name, createDirectorAgent(name, connection)])),
@@ -36,6 +36,6 @@ export async function findEmptyRealservers(
     doing: () => {},
     stopping: () => false,
   });
-  const empty = realservers.filter(({ outcome }) => outcome === 'empty' && failures.length === 0);
+  const empty = realservers.filter(({ outcome }) => outcome === 'empty');
   return new Set(empty.map(({ realserver }) => realserver));
 }

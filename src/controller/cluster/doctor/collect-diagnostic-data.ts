@@ -10,6 +10,7 @@ import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { hasSeveralPorts } from '../../../model/config/listeners.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
@@ -19,6 +20,7 @@ import { createAgentClient, createDialer } from '../../transport/agent-client/cl
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { listPathWarnings } from '../plan/path-warnings.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
+import { toDirectorView } from '../read-director.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
@@ -61,14 +63,14 @@ async function verify(
   const reachable = hostSnapshots.filter((snapshot) => 'facts' in snapshot);
   const views = hostSnapshots
     .filter(({ target }) => target.wanted.director !== null)
-    .map((snapshot) => ({
-      director: snapshot.target.wanted.host,
-      state: 'facts' in snapshot ? (snapshot.facts.agent?.state ?? null) : null,
-      silence: 'facts' in snapshot ? 'no agent responds there' : 'it cannot be reached',
-    }));
+    .map(({ target: { wanted }, ...read }) =>
+      'facts' in read
+        ? toDirectorView(wanted.host, read.facts.agent)
+        : { director: wanted.host, silence: 'it cannot be reached' },
+    );
   const paths = await verifyPaths({
     connections: new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection])),
-    directors: views.filter(({ state }) => state !== null).map(({ director }) => director),
+    directors: views.filter(isRead).map(({ director }) => director),
     countsPastTraffic: true,
     ...(service === null ? {} : { services: [service] }),
   });

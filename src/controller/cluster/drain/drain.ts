@@ -27,6 +27,8 @@ export interface DrainOptions {
   readonly targets: readonly DrainTarget[];
   readonly requests: readonly DrainBody[];
   readonly directors: ReadonlyMap<string, DirectorAgent>;
+  /** The directors that did not answer before the drain. */
+  readonly absent?: readonly DirectorFailure[];
   /** The user who requested the drain. The agents store this name with the drain. */
   readonly owner: string;
   /** How long to wait for connections to end. If null, lvsctl does not wait. */
@@ -55,7 +57,7 @@ export interface RealserverDrainResult {
    * - continued: connections remain after the timeout, and the operator has chosen to continue.
    * - timeout, interrupted: connections remain, and the realserver stays drained.
    * - ended: the drain was removed or has expired.
-   * - unknown: no director responds any more.
+   * - unknown: a director has not confirmed the drain or has stopped responding, so it may still send clients.
    */
   readonly outcome: 'drained' | 'empty' | 'continued' | 'timeout' | 'interrupted' | 'ended' | 'unknown';
   readonly seconds: number;
@@ -88,14 +90,20 @@ export async function drain(options: DrainOptions): Promise<DrainResult> {
     '/v1/drain',
     requests.map((order) => ({ ...order, owner })),
   );
+  // Without a wait, a director would get no second chance after one missed poll.
+  if (waitMs === null) await broadcast.pollUntil(POLL_MS, ZERO_WEIGHT_TIMEOUT_MS, () => broadcast.isComplete);
   await waitForZeroWeight(broadcast, targets);
   const silenceMs = getSilenceLimit(waitMs ?? 0);
   const watcher = new ClientWatcher({ ...options, silenceMs, deadlineMs: startMs + (waitMs ?? 0), time });
-  const realservers = await watchClients({ ...options, time, broadcast, watcher, startMs }).finally(() =>
-    watcher.close(),
+  const watched = await watchClients({ ...options, time, broadcast, watcher, startMs }).finally(() => watcher.close());
+  const failures = [...(options.absent ?? []), ...broadcast.failures];
+  const isUnproven = ({ outcome }: RealserverDrainResult): boolean =>
+    failures.length > 0 && (outcome === 'drained' || outcome === 'empty' || outcome === 'continued');
+  const realservers = watched.map(
+    (own): RealserverDrainResult => (isUnproven(own) ? { ...own, outcome: 'unknown' } : own),
   );
   const warnings = [...broadcast.warnings, ...realservers.flatMap((result) => listDrainWarnings(result, silenceMs))];
-  return { realservers, failures: broadcast.failures, warnings };
+  return { realservers, failures, warnings };
 }
 
 interface RunningDrain extends DrainOptions {
@@ -112,6 +120,8 @@ async function watchClients(run: RunningDrain): Promise<RealserverDrainResult[]>
   let pending = run.targets;
   const read = async (isFirst: boolean): Promise<void> => {
     if (!isFirst) await broadcast.poll();
+    // After the wait, a director gets no more time to answer again.
+    if (time.now() - run.startMs >= (waitMs ?? 0)) broadcast.dropUnresponsive();
     const states = broadcast.states();
     const counts = waitMs === null || broadcast.isEmpty ? [] : await watcher.count(pending, states);
     const elapsedMs = time.now() - run.startMs;
@@ -129,8 +139,7 @@ async function watchClients(run: RunningDrain): Promise<RealserverDrainResult[]>
         noted.add(message);
         run.note(message);
       }
-      const absent = broadcast.unresponsive.map((director) => `${director} is not responding`);
-      run.doing(realserver, formatDrainProgress(remaining, (waitMs ?? 0) - elapsedMs, absent));
+      run.doing(realserver, formatDrainProgress(remaining, (waitMs ?? 0) - elapsedMs, broadcast.unresponsive));
       return true;
     });
   };

@@ -10,7 +10,8 @@ const POLL_MS = 500;
 const ESTIMATES_BEFORE_RESYNC = 3;
 
 export interface ResyncWait extends Pick<Poll<unknown>, 'time' | 'signal' | 'timeoutMs'> {
-  readonly readState: () => Promise<AgentState | null>;
+  /** Throws if the director cannot be read. */
+  readonly readState: () => Promise<AgentState>;
   readonly doing: (what: string) => void;
   readonly stopping?: () => boolean;
 }
@@ -20,7 +21,7 @@ export function awaitResync({ readState, doing, stopping, ...poll }: ResyncWait)
   return pollUntil({
     ...poll,
     intervalMs: POLL_MS,
-    read: async () => (await readState())?.resync?.filter(({ state }) => state !== 'complete') ?? [],
+    read: async () => (await readState()).resync?.filter(({ state }) => state !== 'complete') ?? [],
     isDone: (resyncs) => !resyncs.some(isUnderWay) || stopping?.() === true,
     onWait: (resyncs) => doing(`waiting for the ${resyncs.filter(isUnderWay).map(formatResync).join('; ')}`),
   });

@@ -1,4 +1,7 @@
 /** The unit of a planned failover. */
+
+import type { Address } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 
 /** VRRP instances that move together. */
@@ -23,4 +26,13 @@ export interface FailoverMove {
   readonly caveats?: readonly string[];
   /** Set for a batch (batch-moves.ts): the move of each instance or sync group in it. */
   readonly parts?: readonly FailoverMove[];
+}
+
+/** Returns the addresses that a hand-over needs to count connections. */
+export function listHandOverAddresses(
+  { directors }: Pick<Config, 'directors'>,
+  { from }: FailoverMove,
+): Record<'oldAddresses' | 'directorAddresses', Address[]> {
+  const list = (some: Config['directors']): Address[] => some.flatMap(({ dips }) => dips.map(({ address }) => address));
+  return { oldAddresses: list(directors.filter(({ name }) => name === from)), directorAddresses: list(directors) };
 }

@@ -4,8 +4,9 @@ import type { Config } from '../../../model/config/config.ts';
 import { canRelayConnections } from '../../../model/config/listeners.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead, isUnread } from '../../../model/status/director-view.ts';
 import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import type { Verification } from '../verify/state-verification.ts';
@@ -73,10 +74,7 @@ const MAX_QUOTED_OBJECTIONS = 3;
  */
 export function planFailover(config: Config, views: readonly DirectorView[], request: FailoverRequest): FailoverPlan {
   validateFailoverRequest(config, request);
-  for (const { director, silence, foreign } of views) {
-    if (silence !== null) throw createUnresponsiveError(director, silence);
-    if (foreign !== undefined) throw createUnmanagedError(director, foreign.program);
-  }
+  requireAllDirectors(views);
   const instanceGroups = selectGroups(config, request);
   const findings = request.force ? [] : verifyState(config, views);
   const planned = instanceGroups.map((group) => planGroup(config, { findings, views }, group, request));
@@ -87,6 +85,12 @@ export function planFailover(config: Config, views: readonly DirectorView[], req
 }
 
 type InstanceGroup = readonly InstanceConfig[];
+
+/** @throws FailoverRefusedError if a director is unread, because it may be MASTER */
+export function requireAllDirectors(views: readonly DirectorView[]): void {
+  for (const { director, silence, foreign } of views.filter(isUnread))
+    throw foreign ? createUnmanagedError(director, foreign.program) : createUnresponsiveError(director, silence);
+}
 
 function createUnresponsiveError(director: string, silence: string): FailoverRefusedError {
   return new FailoverRefusedError(`failover requires all directors, but ${director} is not responding: ${silence}`, [
@@ -168,9 +172,7 @@ function planGroup(
   group: InstanceGroup,
   { to, back }: FailoverRequest,
 ): FailoverMove | string {
-  const states = new Map(
-    verification.views.flatMap(({ director, state }) => (state === null ? [] : [[director, state] as const])),
-  );
+  const states = new Map(verification.views.filter(isRead).map(({ director, state }) => [director, state]));
   const names = group.map(({ name }) => name);
   const from = findMaster(group, states);
   const findObjections = (director: string) =>

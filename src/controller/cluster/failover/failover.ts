@@ -58,6 +58,8 @@ export interface HandOverOptions {
    * not know yet to one of these addresses.
    */
   readonly oldAddresses: readonly Address[];
+  /** The addresses of all directors. Their probes do not count as connections. */
+  readonly directorAddresses?: readonly Address[];
   /**
    * How long to wait for connections to be synced to the new MASTER. With 0, lvsctl does not wait, and the agents
    * finish the hand-over by themselves.
@@ -144,7 +146,16 @@ function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount>
     time,
     intervalMs: SYNC_POLL_MS,
     timeoutMs: SYNC_TIMEOUT_MS,
-    read: withResyncRequest(successor, createUnsyncedCounter({ old, successor, listeners: move.translated, time })),
+    read: withResyncRequest(
+      successor,
+      createUnsyncedCounter({
+        old,
+        successor,
+        listeners: move.translated,
+        directorAddresses: options.directorAddresses,
+        time,
+      }),
+    ),
     isDone: ({ count }) => count === 0,
     onWait: ({ count, isEstimate }) =>
       doing(move.to, `waiting for ${formatConnectionCount(count, isEstimate)} to sync from ${move.from}`),
@@ -177,7 +188,13 @@ async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   // The first member of a sync group takes the others with it.
   const leaders = listParts(move).flatMap(({ instances }) => instances.slice(0, 1));
   doing(move.from, `handing ${formatInstanceNames(move.instances)} over to ${move.to}`);
-  await old.post('/v1/yield', ...leaders.map((instance) => ({ instance })));
+  await old.post('/v1/yield', ...leaders.map((instance) => ({ instance }))).catch(async (error: unknown) => {
+    // A preemption or a takeover may have come first. The new MASTER then decides the result.
+    const state = error instanceof HostError ? await old.state('quick').catch(() => null) : null;
+    const isKept = (name: string): boolean =>
+      state === null || (getRole(state, name) === 'MASTER' && findInstance(state, name)?.handingOver === undefined);
+    if (leaders.some(isKept)) throw error;
+  });
   const startMs = time.now();
   const progress = new Map<string, HandOverProgress>();
   const findFailure = (name: string, before: AgentState, after: AgentState, elapsedMs: number): string | undefined => {
@@ -225,7 +242,14 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
   const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
   // NAT connections are not counted again, so this alone keeps the last one from being lost in a power-off.
   if (move.relayed.length + move.translated.length > 0) await time.pause(SYNC_FLUSH_MS);
-  const query = { old, successor, listeners: move.relayed, oldAddresses, time };
+  const query = {
+    old,
+    successor,
+    listeners: move.relayed,
+    oldAddresses,
+    directorAddresses: options.directorAddresses,
+    time,
+  };
   const count = withResyncRequest(successor, createUnsyncedCounter(query));
   return pollUntil({
     time,

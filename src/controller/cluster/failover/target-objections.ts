@@ -1,5 +1,6 @@
 /** Finds out whether the target of a failover would serve the clients worse than the current MASTER. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
@@ -56,7 +57,7 @@ function rateService(failures: readonly VerificationFinding[], forwards: boolean
 }
 
 function hasWeight({ views }: Verification, director: string, service: string): boolean {
-  const entries = views.find((view) => view.director === director)?.state?.ipvs.services ?? [];
+  const entries = findReadState(views, director)?.ipvs.services ?? [];
   return entries.some(({ name, destinations }) => name === service && destinations.some(({ weight }) => weight > 0));
 }
 

@@ -4,7 +4,10 @@
  */
 import type { Address } from '../../../model/address.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
+import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
+import { toKernelAddress } from '../../../model/ipvs-connection.ts';
 import type { AgentState, DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
+import type { EstablishedConnections } from '../../host/facts/established-connections.ts';
 import { type Endpoint, findUnsyncedConnections } from '../../host/facts/established-connections.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import type { PollClock } from '../poll-clock.ts';
@@ -40,6 +43,7 @@ export interface UnsyncedQuery {
    * earlier call too. One that has just closed on the successor looks unsynced until its sync message arrives.
    */
   readonly oldAddresses?: readonly Address[];
+  readonly directorAddresses?: readonly Address[] | undefined;
   readonly time: PollClock;
 }
 
@@ -91,11 +95,11 @@ function isSmall({ ipvs }: AgentState): boolean {
  * for the whole TCP timeout.
  */
 async function listUnsynced(
-  { old, successor, listeners, oldAddresses = [] }: UnsyncedQuery,
+  { old, successor, listeners, oldAddresses = [], directorAddresses = [] }: UnsyncedQuery,
   suspects: ReadonlySet<string> | undefined,
 ): Promise<{ readonly onOldMaster: number; readonly unsynced?: string[] }> {
   // In the reverse order, a connection that starts between the two queries would wrongly count as unsynced.
-  const onOldMaster = await old.established({ listeners });
+  const onOldMaster = withoutProbes(await old.established({ listeners }), directorAddresses);
   const counted = { onOldMaster: onOldMaster.connections.size };
   if (!onOldMaster.isWhole) return counted;
   const evenIfClosed = new Map(
@@ -142,4 +146,15 @@ function indexDestinations({ ipvs }: AgentState, listeners: readonly Endpoint[])
         destinations.map((own) => [`${protocol} ${address} ${port} ${mark} ${own.address} ${own.port}`, own] as const),
       ),
   );
+}
+
+/** Leaves out the probes of the directors. A resync does not copy them, and a peer's copy can miss their end. */
+export function withoutProbes(
+  listed: EstablishedConnections,
+  directorAddresses: readonly Address[],
+): EstablishedConnections {
+  const sources = new Set(directorAddresses.map(toKernelAddress));
+  const isProbe = ([client = '', port = '']: string[]): boolean =>
+    sources.has(client) && Number.parseInt(port, 16) >= PROBE_PORTS.first;
+  return { ...listed, connections: new Map([...listed.connections].filter(([key]) => !isProbe(key.split(' ')))) };
 }

@@ -1,5 +1,6 @@
 /** The verification before and after a planned failover. */
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+
+import type { DirectorView } from '../../../model/status/director-view.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../verify/verify-cluster.ts';
 import type { FailoverMove } from './failover-move.ts';
@@ -31,7 +32,11 @@ export function verifyFailover(
   viewsBefore: readonly DirectorView[],
   moves: readonly FailoverMove[],
 ): Promise<VerificationReport> {
-  return verifyOutcome(access, { paths: selectPaths(access, moves, ({ to }) => [to]) }, { viewsBefore });
+  return verifyOutcome(
+    access,
+    { paths: selectPaths(access, moves, ({ to }) => [to]) },
+    { viewsBefore, required: moves.map(({ to }) => to) },
+  );
 }
 
 function selectPaths(

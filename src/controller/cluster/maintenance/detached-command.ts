@@ -33,13 +33,13 @@ was_done() {
 }`;
 
 /**
- * A script that prints `done` if the command does not need to run again. Its arguments are the work folder, the
+ * A script that prints `done` and the time of the success if the command need not run again. Its arguments are the work folder, the
  * command, and the current time in epoch seconds.
  */
 export const IS_FINISHED_SCRIPT = `d=$1
 shift
 ${WAS_DONE_FUNCTION}
-if was_done "$1" "$2"; then echo done; fi`;
+if was_done "$1" "$2"; then echo "done $at"; fi`;
 
 /**
  * A script that marks the command as successful without running it. The script writes the files that START_SCRIPT
@@ -51,6 +51,12 @@ umask 077
 rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && printf '0 %s\\n' "$2" >"$d/status"`;
 
 /**
+ * Defines a shell function that prints when systemd-logind will shut the host down, or nothing. `shutdown -r +1` sets
+ * this time, but so does unattended-upgrades for the next night.
+ */
+const SCHEDULE_FUNCTION = `schedule() { grep -s '^USEC=' /run/systemd/shutdown/scheduled || :; }`;
+
+/**
  * A script that starts the command, unless the command is already running or done. Its arguments are the work folder,
  * the command, and the current time in epoch seconds. The script prints `begun` (started now), `runs` (already running)
  * or `done`. If a different command is running, the script prints `busy` and that command.
@@ -59,6 +65,7 @@ export const START_SCRIPT = `d=$1
 shift
 ${ALIVE_FUNCTION}
 ${WAS_DONE_FUNCTION}
+${SCHEDULE_FUNCTION}
 if alive; then
   if same "$1"; then echo runs; else echo busy; cat "$d/command"; fi
   exit 0
@@ -68,7 +75,7 @@ if was_done "$1" "$2"; then
   exit 0
 fi
 umask 077
-rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" || exit 1
+rm -rf "$d" && mkdir -p "$d" && printf '%s' "$1" >"$d/command" && schedule >"$d/schedule" || exit 1
 (
   umask 022
   DEBIAN_FRONTEND=noninteractive /bin/sh -c "$1"
@@ -92,6 +99,7 @@ echo begun`;
 export const POLL_SCRIPT = `d=$1
 shift
 ${ALIVE_FUNCTION}
+${SCHEDULE_FUNCTION}
 read -r boot </proc/sys/kernel/random/boot_id
 status=-
 going=up
@@ -99,7 +107,9 @@ runs=ended
 if alive; then runs=runs; fi
 [ ! -r "$d/status" ] || read -r status at <"$d/status"
 if [ "$runs" = ended ]; then
-  if [ -e /run/systemd/shutdown/scheduled ] || [ "$(systemctl is-system-running 2>/dev/null)" = stopping ]; then going=down; fi
+  v=$(schedule)
+  [ -z "$v" ] || [ "$v" = "$(cat "$d/schedule" 2>/dev/null)" ] || going=down
+  [ "$(systemctl is-system-running 2>/dev/null)" != stopping ] || going=down
 fi
 size=$1
 [ ! -r "$d/output" ] || size=$(wc -c <"$d/output")
@@ -118,7 +128,7 @@ export interface CommandStatus {
   /** The exit status. null if the command is still running, or if it was killed before the status was saved. */
   readonly status: number | null;
   readonly isRunning: boolean;
-  /** Whether the host is shutting down or has a shutdown scheduled. */
+  /** Whether the host is shutting down, or the command has scheduled a shutdown. */
   readonly isGoingDown: boolean;
   readonly output: string;
   /** The byte offset in the command's output at which the next poll continues. */

@@ -1,4 +1,6 @@
 /** Drains and undrains realservers for maintenance. drain/work-drains.ts decides what happens to other overrides. */
+
+import type { ReadDirector } from '../../../model/status/director-view.ts';
 import { type DrainOptions, drain, type RealserverDrainResult } from '../drain/drain.ts';
 import { formatClients } from '../drain/drain-messages.ts';
 import { type DrainTarget, getDrainTimeout } from '../drain/drain-plan.ts';
@@ -8,8 +10,13 @@ import { releaseDrains } from '../drain/undrain.ts';
 import { planDrainRelease, planWorkDrains } from '../drain/work-drains.ts';
 import { FatalHostError } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
+import type { DirectorWait } from './director-connections.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
 import type { HostProblem } from './maintenance-verifier.ts';
+
+/** An agent restart or a lost connection costs one attempt. An agent that rejects the drain will do so again. */
+const MAX_ATTEMPTS = 5;
+const RETRY_MS = 1_000;
 
 export interface MaintenanceDrainOptions
   extends Pick<DrainOptions, 'config' | 'owner' | 'onTimeout' | 'openRealserver' | 'note' | 'doing' | 'stopping'> {
@@ -30,12 +37,12 @@ export async function drainForMaintenance(
   options: MaintenanceDrainOptions,
   targets: readonly DrainTarget[],
 ): Promise<readonly RealserverDrainResult[] | HostProblem> {
-  const { config, connections, time, what } = options;
+  const { config, connections, time, what, stopping } = options;
   if (targets.length === 0) return [];
   const waitMs = options.timeoutMs ?? getDrainTimeout(config, targets);
   const deadline = time.now() + waitMs;
-  for (;;) {
-    const states = await fetchAllStates(connections, time);
+  for (let attempt = 1; ; attempt++) {
+    const states = await fetchAllStates(options);
     const { realservers, failures, warnings } = await drain({
       ...options,
       targets,
@@ -44,13 +51,14 @@ export async function drainForMaintenance(
       waitMs: Math.max(0, deadline - time.now()),
     });
     for (const warning of warnings) options.warn(warning);
-    const unfinished = realservers.find(({ outcome }) => outcome !== 'empty' && outcome !== 'continued');
-    // A director that failed during the drain may still be sending traffic to the realservers, so retry until all
-    // directors respond.
-    if (unfinished === undefined && failures.length === 0) return realservers;
-    if (unfinished !== undefined && unfinished.outcome !== 'unknown')
-      return describeIncompleteDrain(unfinished, waitMs);
-    if (time.now() > deadline) return { why: failures[0]?.message ?? 'no director is responding', hints: [] };
+    const unfinished = realservers.find(({ outcome }) => !['empty', 'continued', 'unknown'].includes(outcome));
+    if (unfinished !== undefined) return describeIncompleteDrain(unfinished, waitMs);
+    const [failure] = failures;
+    if (failure === undefined && realservers.every(({ outcome }) => outcome !== 'unknown')) return realservers;
+    // A director that failed during the drain may still be sending traffic to the realservers.
+    if (attempt === MAX_ATTEMPTS || stopping())
+      return { why: failure?.message ?? 'no director is responding', hints: failure?.hints ?? [] };
+    await time.pause(RETRY_MS);
   }
 }
 
@@ -73,17 +81,19 @@ function describeIncompleteDrain(result: RealserverDrainResult, waitMs: number):
 }
 
 /**
- * Removes the drains that `lvsctl maintain` created, on every director, and restores what they replaced.
+ * Removes the drains that `lvsctl maintain` created, and restores what they replaced.
+ * @param views - the directors on which to do so
  * @returns a note for each realserver that remains drained by another user or command
  */
 export async function undrainAfterMaintenance(
-  connections: DirectorConnections,
-  time: PollClock,
+  { connections, time }: Pick<DirectorWait, 'connections' | 'time'>,
+  views: readonly ReadDirector[],
   targets: readonly DrainTarget[],
 ): Promise<string[]> {
-  const states = await fetchAllStates(connections, time);
+  const states = views.map(({ state }) => state);
+  const agents = new Map([...connections.agents()].filter(([name]) => views.some(({ director }) => director === name)));
   const releases = targets.map((target) => planDrainRelease(states, { ...target, isWhole: true }, MAINTENANCE_CLAIM));
-  const [failure] = (await releaseDrains(releases, connections.agents(), time)).failures;
+  const [failure] = (await releaseDrains(releases, agents, time)).failures;
   if (failure !== undefined) throw new FatalHostError(failure);
   return releases.flatMap(({ target, remaining }) =>
     remaining === null ? [] : `${target.realserver} stays drained because ${remaining.owner} also drained it`,

@@ -4,7 +4,8 @@ import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, isUnread } from '../../../model/status/director-view.ts';
 import { findJoinProblem } from '../announcement/await-announcement.ts';
 import { findDirectorProblem } from '../verify/select-findings.ts';
 
@@ -35,8 +36,9 @@ export function findHostProblem(
   { name, isDirector, drainTarget }: HealthSubject,
   fromMs: Map<string, number>,
 ): string | null {
-  const problems = views.flatMap(({ director, state, silence, foreign }) => {
-    if (state === null) return foreign ? [] : [`${director} is not responding: ${silence}`];
+  const problems = views.flatMap((view) => {
+    if (isUnread(view)) return view.foreign ? [] : [`${view.director} is not responding: ${view.silence}`];
+    const { director, state } = view;
     const sinceMs = fromMs.get(director) ?? state.at;
     fromMs.set(director, sinceMs);
     const { services } = selectDirectorConfig(config, director);
@@ -49,7 +51,7 @@ export function findHostProblem(
 }
 
 function findPendingJoin(views: readonly DirectorView[], name: string): string | null {
-  const state = views.find(({ director }) => director === name)?.state;
+  const state = findReadState(views, name);
   const problem = state ? findJoinProblem(state) : null;
   return problem === null || problem.isWithdrawn ? null : problem.why;
 }

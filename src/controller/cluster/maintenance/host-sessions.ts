@@ -116,7 +116,12 @@ export function createCompletionRecords(
       const outputs = await sessions.each(names, (session) =>
         session.run(IS_FINISHED_SCRIPT, work, getEpochSeconds()).catch(() => ''),
       );
-      return new Set(names.filter((name) => outputs.get(name)?.trim() === 'done'));
+      return new Map(
+        [...outputs].flatMap(([name, printed]) => {
+          const [, seconds] = /^done (\d+)$/m.exec(printed) ?? [];
+          return seconds === undefined ? [] : [[name, Number(seconds) * 1000] as const];
+        }),
+      );
     },
     async forget(names) {
       await sessions.each(names, (session) => session.run(CLEAN_UP_SCRIPT).catch(() => ''));

@@ -11,8 +11,8 @@ export type WorkResult =
 export interface MaintenanceWork {
   /** Describes the work, for progress output and `lvsctl status`. */
   readonly what: string;
-  /** Returns the hosts on which an interrupted run has already completed the work. */
-  finished(hosts: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Returns when an earlier run completed the work on each host, in epoch ms. The host may not have passed its tests. */
+  finished(hosts: readonly string[]): Promise<ReadonlyMap<string, number>>;
   /** Performs the maintenance work on the hosts. Failures of hosts are returned, not thrown. */
   perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
   /** Deletes the files that mark the work as done on the hosts. Called after a complete run. */

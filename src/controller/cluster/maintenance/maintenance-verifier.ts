@@ -1,6 +1,7 @@
 /** Uses the cluster verification to decide whether a host may return to service after maintenance. */
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
+import { isUnanswered } from '../verify/verdict.ts';
 import { type ClusterAccess, verifyCluster, verifyClusterPaths, verifyOutcome } from '../verify/verify-cluster.ts';
 
 export interface MaintenanceVerifier {
@@ -28,7 +29,10 @@ export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVe
     listFindings,
     verifyRealserver: (target) => withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target)),
     verifyDirector: async (director) => findOwnFailures(await listFindings(), director),
-    verifyCluster: () => withAccess(null, (access) => verifyOutcome(access)),
+    verifyCluster: () =>
+      withAccess(null, (access) =>
+        verifyOutcome(access, {}, { required: access.config.directors.map(({ name }) => name) }),
+      ),
   };
 }
 
@@ -47,7 +51,7 @@ export async function verifyDrainedRealserver(
  * this director is not its cause.
  */
 export function findOwnFailures(findings: readonly VerificationFinding[], director: string): VerificationFinding[] {
-  const failures = findings.filter(({ severity }) => severity === 'failure');
+  const failures = findings.filter(hasNotPassed);
   const isShared = ({ code, service, realserver }: VerificationFinding): boolean =>
     service !== null &&
     failures.some(
@@ -60,14 +64,18 @@ export function findOwnFailures(findings: readonly VerificationFinding[], direct
   return failures.filter((finding) => (finding.director ?? director) === director && !isShared(finding));
 }
 
+function hasNotPassed(finding: VerificationFinding): boolean {
+  return finding.severity === 'failure' || isUnanswered(finding);
+}
+
 export interface HostProblem {
   readonly why: string;
   readonly hints: readonly string[];
 }
 
-/** Describes the failures among the findings, or returns null if there are none. */
+/** Describes the failed and the unanswered tests among the findings, or returns null if there are none. */
 export function summarizeFailures(findings: readonly VerificationFinding[]): HostProblem | null {
-  const failures = findings.filter(({ severity }) => severity === 'failure');
+  const failures = findings.filter(hasNotPassed);
   if (failures.length === 0) return null;
   return {
     why: [...new Set(failures.map(({ message }) => message))].join('; '),

@@ -1,13 +1,16 @@
 /** Prepares a director for maintenance by moving its MASTER roles to other directors. */
 
 import type { Config } from '../../../model/config/config.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { selectNextInstances } from '../failover/batch-moves.ts';
 import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
+import { listHandOverAddresses } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import {
+  describeReturnedRole,
   describeUncounted,
   describeUnfinished,
   formatConnectionCount,
@@ -33,6 +36,8 @@ export interface EvacuationOptions {
   readonly resyncTimeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
   readonly warn: (message: string) => void;
+  /** Called for each move that has taken place. */
+  readonly onMoved: (move: FailoverMove) => void;
   readonly stopping: () => boolean;
   readonly time: PollClock;
 }
@@ -43,30 +48,45 @@ export interface EvacuationOptions {
  * the operator
  */
 export async function evacuateDirector(options: EvacuationOptions): Promise<HostProblem | null> {
-  const { config, connections, director, time } = options;
+  const { config, director, stopping } = options;
   if (!hasSuccessor(config))
     return { why: `${director} is the only director, so maintenance would cause an outage`, hints: [] };
   const blocker = await checkExternalVips(options);
   if (blocker !== null) return blocker;
-  for (;;) {
-    const views = await fetchAllViews(connections, time);
+  const moved = new Set<string>();
+  while (!stopping()) {
+    const views = await fetchAllViews(options);
     const roles = selectNextInstances(listMasterInstances(views, director));
     if (roles.length === 0) return findInstanceWithoutMaster(config, views, director);
-    try {
-      const [move] = planFailover(config, views, { instance: roles, to: null, back: false }).moves;
-      const problem = move === undefined ? null : await moveRole(options, move);
-      if (problem !== null) return problem;
-    } catch (error) {
-      if (!(error instanceof FailoverRefusedError)) throw error;
-      return { why: error.message, hints: error.hints };
-    }
+    const problem = await moveNextRoles(options, views, roles, moved);
+    if (problem !== null) return problem;
+  }
+  return { why: 'interrupted', hints: [] };
+}
+
+/** @param moved - the instances that have been moved before; this function adds to it */
+async function moveNextRoles(
+  options: EvacuationOptions,
+  views: readonly DirectorView[],
+  roles: readonly string[],
+  moved: Set<string>,
+): Promise<HostProblem | null> {
+  try {
+    const [move] = planFailover(options.config, views, { instance: roles, to: null, back: false }).moves;
+    if (move === undefined) return { why: `cannot move ${roles.join(', ')} away from ${options.director}`, hints: [] };
+    if (move.instances.some((name) => moved.has(name))) return { why: describeReturnedRole(move), hints: [] };
+    for (const name of move.instances) moved.add(name);
+    return await moveRole(options, move);
+  } catch (error) {
+    if (!(error instanceof FailoverRefusedError)) throw error;
+    return { why: error.message, hints: error.hints };
   }
 }
 
 async function checkExternalVips(options: EvacuationOptions): Promise<HostProblem | null> {
-  const { config, connections, director, time } = options;
+  const { config, director } = options;
   if (config.externalVips === undefined) return null;
-  const { objections, warnings } = findExternalVipRisks(config, await fetchAllStates(connections, time), director);
+  const { objections, warnings } = findExternalVipRisks(config, await fetchAllStates(options), director);
   if (objections.length > 0)
     return { why: objections.join('; '), hints: ['then run the same lvsctl maintain again to continue'] };
   for (const warning of warnings) options.warn(warning);
@@ -77,18 +97,18 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
   const { config, connections, verifier, director } = options;
   const problem = summarizeFailures(await verifier.verifyDirector(move.to));
   if (problem !== null) return { ...problem, why: `${move.to} cannot take over from ${director}: ${problem.why}` };
-  const oldAddresses = config.directors.find(({ name }) => name === move.from)?.dips ?? [];
   const result = await handOver({
     move,
     directors: connections.agents(),
     time: options.time,
     doing: options.doing,
     stopping: options.stopping,
-    oldAddresses: oldAddresses.map(({ address }) => address),
+    ...listHandOverAddresses(config, move),
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
     resyncWaitMs: options.resyncTimeoutMs ?? RESYNC_LIMIT_MS,
     mayLose: async () => false,
   });
+  if (result.outcome === 'done') options.onMoved(move);
   if (result.outcome === 'done') for (const caveat of listCaveats(move, result)) options.warn(caveat);
   if (result.outcome === 'done' && result.uncounted) options.warn(describeUncounted(move));
   else if (result.outcome === 'done' && result.estimated)
@@ -112,7 +132,7 @@ function describeIncompleteHandOver(move: FailoverMove, result: HandOverResult):
 }
 
 function listMasterInstances(views: readonly DirectorView[], director: string): string[] {
-  const instances = views.find((view) => view.director === director)?.state?.vrrp.instances ?? [];
+  const instances = findReadState(views, director)?.vrrp.instances ?? [];
   return instances.filter(({ state }) => state === 'MASTER').map(({ name }) => name);
 }
 

@@ -3,70 +3,24 @@
  * work (a command or a playbook). lvsctl then waits until every director sees the hosts as healthy and their paths
  * work, and undrains the hosts. At the end, it verifies the cluster.
  *
- * No new batch starts once more than `maxFail` hosts have failed, for any reason. A host whose work failed stays
- * drained or withdrawn. A host whose work never started returns to service.
+ * No new batch starts once more than `maxFail` hosts have failed, for any reason. host-life-cycle.ts has the
+ * rules for the return of a host.
  */
 
-import type { Config } from '../../../model/config/config.ts';
+import { formatAge } from '../../../model/status/format-age.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { type BatchSize, getBatchSize } from '../batch-size.ts';
+import { getBatchSize } from '../batch-size.ts';
 import type { RealserverDrainResult } from '../drain/drain.ts';
-import type { TimeoutAction } from '../drain/drain-plan.ts';
-import { getDrainOwnership } from '../drain/maintenance-drains.ts';
-import type { OpenRealserver } from '../drain/realserver-sockets.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../host-failure.ts';
-import { type PollClock, pollUntil } from '../poll-clock.ts';
-import { chooseNextBatch, listDrainTargets, type MaintainedHost, sortForMaintenance } from './batches.ts';
-import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
-import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
-import type { MaintenanceWork, WorkResult } from './maintenance-task.ts';
-import type { MaintenanceVerifier } from './maintenance-verifier.ts';
-import { evacuateDirector } from './move-master-roles.ts';
-import { formatStepNumber, runStep } from './step-progress.ts';
-import { waitUntilReady } from './wait-until-ready.ts';
-import {
-  announceAfterMaintenance,
-  checkWithdrawal,
-  findMaintenanceWithdrawals,
-  withdrawForMaintenance,
-} from './withdraw-for-maintenance.ts';
-
-export interface MaintenanceOptions {
-  readonly config: Config;
-  readonly hosts: readonly MaintainedHost[];
-  readonly connections: DirectorConnections;
-  readonly work: MaintenanceWork;
-  readonly verifier: MaintenanceVerifier;
-  readonly owner: string;
-  readonly serial: readonly BatchSize[];
-  readonly maxFail: number;
-  /**
-   * The timeout for each wait: for draining, the maintenance work, health checks and the paths. If null,
-   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for health
-   * checks, and 30 seconds for the paths.
-   */
-  readonly timeoutMs: number | null;
-  /** Replaces `timeoutMs` for the drain. */
-  readonly drainTimeoutMs: number | null;
-  /** If null, the `drain.on_timeout` of the services decides. */
-  readonly onDrainTimeout: TimeoutAction | null;
-  readonly openRealserver: OpenRealserver;
-  readonly reporter: MaintenanceReporter;
-  /** Returns true once no new work may start. */
-  readonly stopping: () => boolean;
-  /** Aborts all waiting. */
-  readonly signal: AbortSignal;
-  readonly time: PollClock;
-}
-
-/** Receives the progress of a maintenance run and the output of its hosts, line by line. */
-export interface MaintenanceReporter {
-  doing(host: string, what: string): void;
-  done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
-  line(text: string): void;
-  warn(message: string): void;
-  onOutput(host: string, line: string): void;
-}
+import { pollUntil } from '../poll-clock.ts';
+import { LockLostError } from '../pool-lock.ts';
+import { chooseNextBatch, type MaintainedHost, sortForMaintenance } from './batches.ts';
+import { fetchAllStates } from './director-connections.ts';
+import type { Leftovers } from './host-life-cycle.ts';
+import { HostLifeCycle, listHostsOutOfService, toDirectorWait } from './host-life-cycle.ts';
+import type { MaintenanceOptions } from './maintenance-options.ts';
+import type { WorkResult } from './maintenance-task.ts';
+import { runStep } from './step-progress.ts';
 
 export interface HostMaintenanceResult {
   readonly host: string;
@@ -77,23 +31,25 @@ export interface HostMaintenanceResult {
   readonly outcome: 'done' | 'failed' | 'unhealthy' | 'left';
   readonly failure: HostFailure | null;
   readonly seconds: number;
+  /** Set if an earlier run did the work, so that this run has only tested the host. */
+  readonly skipped?: true;
   /** The drain before the work. Absent for a host that this run did not drain. */
   readonly drain?: RealserverDrainResult | undefined;
 }
 
 /** The reason why maintenance stopped early. */
 export interface StopReason {
-  readonly kind: 'policy' | 'interrupted' | HostFailure['kind'];
+  readonly kind: HostFailure['kind'] | 'locked';
   readonly why: string;
   readonly hints: readonly string[];
 }
 
-export interface MaintenanceResult {
+export interface MaintenanceResult extends Leftovers {
   readonly hosts: readonly HostMaintenanceResult[];
   /** Hosts on which no work was started. */
   readonly notBegun: readonly string[];
   readonly stop: StopReason | null;
-  /** The verification of the cluster at the end. null if no host was worked on, or if the run was interrupted. */
+  /** The verification of the cluster at the end. null if the run did not get that far. */
   readonly verification: VerificationReport | null;
 }
 
@@ -105,71 +61,77 @@ const DEFAULT_WORK_TIMEOUT_MS = 1_800_000;
 const QUORUM_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
-/**
- * Runs the maintenance on all selected hosts, one batch after another. Failures of hosts and directors during a batch
- * are returned, not thrown.
- * @throws HostError if a director does not respond while lvsctl checks which hosts an earlier run has finished
- */
+const INTERRUPTED: StopReason = { kind: 'interrupted', why: 'interrupted', hints: [] };
+
+/** Runs the maintenance on all selected hosts, one batch after another. Failures are returned, not thrown. */
 export async function maintain(run: MaintenanceOptions): Promise<MaintenanceResult> {
-  const done = await findAlreadyFinished(run);
-  let waiting = excludeFinished(run.hosts, done);
-  let stop: StopReason | null = null;
-  for (let index = 0; waiting.length > 0 && stop === null; index++) {
-    const size = getBatchSize(run.serial, index, run.hosts.length);
-    const batch = await runBatch(run, waiting, size).catch((error: unknown): BatchResult => {
-      const { kind, message, hints } = toHostFailure('', error);
-      return { hosts: [], stop: { kind, why: message, hints } };
-    });
-    done.push(...batch.hosts);
-    waiting = excludeFinished(waiting, batch.hosts);
-    stop = batch.stop ?? (waiting.length > 0 ? checkFailureLimit(run, done) : null);
+  const cycle = new HostLifeCycle(run);
+  const done: HostMaintenanceResult[] = [];
+  let stop = await runBatches(run, cycle, done).catch((error: unknown) => toStopReason(run, error));
+  let verification: VerificationReport | null = null;
+  try {
+    if (run.signal.aborted) stop ??= INTERRUPTED;
+    else if (done.length > 0 && stop?.kind !== 'interrupted' && stop?.kind !== 'locked')
+      verification = await run.verifier.verifyCluster();
+  } catch (error) {
+    if (stop === null || error instanceof LockLostError) stop = toStopReason(run, error);
   }
-  if (stop === null && done.every(({ outcome }) => outcome === 'done'))
+  if (stop === null && verification?.passed && done.every(({ outcome }) => outcome === 'done'))
     await run.work.forget(done.map(({ host }) => host));
-  const verification = done.length === 0 || run.stopping() ? null : await verifyAtEnd(run);
-  return { hosts: done, notBegun: waiting.map(({ name }) => name), stop, verification };
+  const notBegun = excludeFinished(run.hosts, done).map(({ name }) => name);
+  return { hosts: done, notBegun, stop, verification, ...(await cycle.listLeftovers()) };
 }
 
-function verifyAtEnd({ verifier, signal }: MaintenanceOptions): Promise<VerificationReport | null> {
-  return verifier.verifyCluster().catch((error: unknown) => {
-    if (signal.aborted) return null;
-    throw error;
-  });
+/** @param done - gets the result of each host */
+async function runBatches(
+  run: MaintenanceOptions,
+  cycle: HostLifeCycle,
+  done: HostMaintenanceResult[],
+): Promise<StopReason | null> {
+  done.push(...(await testFinishedHosts(run, cycle)));
+  for (let index = 0; done.length < run.hosts.length; index++) {
+    const size = getBatchSize(run.serial, index, run.hosts.length);
+    const batch = checkFailureLimit(run, done) ?? (await runBatch(run, cycle, excludeFinished(run.hosts, done), size));
+    if ('why' in batch) return batch;
+    done.push(...batch);
+  }
+  return null;
+}
+
+function toStopReason({ stopping }: MaintenanceOptions, error: unknown): StopReason {
+  const { kind, message, hints } = toHostFailure('', error);
+  return { kind: stopping() ? 'interrupted' : error instanceof LockLostError ? 'locked' : kind, why: message, hints };
 }
 
 function excludeFinished(hosts: readonly MaintainedHost[], done: readonly HostMaintenanceResult[]): MaintainedHost[] {
   return hosts.filter(({ name }) => !done.some(({ host }) => host === name));
 }
 
-/** Finds the hosts on which an interrupted earlier run has already completed the maintenance and removed the drain. */
-async function findAlreadyFinished({
-  hosts,
-  work,
-  connections,
-  time,
-  reporter,
-}: MaintenanceOptions): Promise<HostMaintenanceResult[]> {
-  const finished = await work.finished(hosts.map(({ name }) => name));
+/**
+ * Tests the hosts that are in service, and on which an earlier run has completed the work. Its record does not tell
+ * whether they passed: a director stays BACKUP after a failed test, and an operator can undrain a realserver.
+ */
+async function testFinishedHosts(run: MaintenanceOptions, cycle: HostLifeCycle): Promise<HostMaintenanceResult[]> {
+  const finished = await run.work.finished(run.hosts.map(({ name }) => name));
   if (finished.size === 0) return [];
-  const states = await fetchAllStates(connections, time);
-  const withdrawn = findMaintenanceWithdrawals(states).map(({ director }) => director);
-  const isInService = (name: string): boolean =>
-    getDrainOwnership(states, name).ours?.length === 0 && !withdrawn.includes(name);
-  const done = hosts.filter(({ name }) => finished.has(name) && isInService(name));
-  for (const { name } of done) reporter.done(name, 'already finished by an earlier, interrupted run', 'good');
-  return done.map(({ name }) => ({ host: name, outcome: 'done', failure: null, seconds: 0 }));
-}
-
-interface BatchResult {
-  readonly hosts: readonly HostMaintenanceResult[];
-  readonly stop: StopReason | null;
+  const out = listHostsOutOfService(await fetchAllStates(toDirectorWait(run)));
+  const test = async (host: MaintainedHost): Promise<HostMaintenanceResult> => {
+    const result = await returnToService(run, cycle, host);
+    const age = formatAge(Math.max(0, Date.now() - (finished.get(host.name) ?? 0)));
+    const record = `an earlier run finished the work ${age} ago; to repeat it, add --again`;
+    if (result.failure !== null)
+      return report(run, { ...result, failure: { ...result.failure, hints: [...result.failure.hints, record] } });
+    run.reporter.done(host.name, `skipped: ${record}`, 'good');
+    return { ...result, skipped: true };
+  };
+  return Promise.all(run.hosts.filter(({ name }) => finished.has(name) && !out.has(name)).map(test));
 }
 
 function checkFailureLimit(
   { maxFail, stopping }: MaintenanceOptions,
   done: readonly HostMaintenanceResult[],
 ): StopReason | null {
-  if (stopping()) return { kind: 'interrupted', why: 'interrupted', hints: [] };
+  if (stopping()) return INTERRUPTED;
   const failed = done.filter(({ outcome }) => outcome !== 'done').length;
   if (failed <= maxFail) return null;
   return {
@@ -181,32 +143,33 @@ function checkFailureLimit(
 
 async function runBatch(
   run: MaintenanceOptions,
+  cycle: HostLifeCycle,
   waiting: readonly MaintainedHost[],
   size: number,
-): Promise<BatchResult> {
+): Promise<HostMaintenanceResult[] | StopReason> {
+  const { signal, time, reporter, stopping } = run;
   const { hosts, objections } = await waitForNextBatch(run, waiting, size);
-  if (run.stopping()) return { hosts: [], stop: { kind: 'interrupted', why: 'interrupted', hints: [] } };
+  if (stopping()) return INTERRUPTED;
   if (hosts.length === 0)
-    return { hosts: [], stop: createPolicyStop(`no host can be taken out of service: ${objections.join('; ')}`) };
-  const startMs = run.time.now();
-  const drains = await takeOutOfService(run, hosts);
-  if ('why' in drains) {
-    await undrainAfterMaintenance(run.connections, run.time, listDrainTargets(hosts));
-    return { hosts: [], stop: drains };
-  }
-  const { signal, time, reporter } = run;
+    return { kind: 'policy', why: `no host can be taken out of service: ${objections.join('; ')}`, hints: [] };
+  const startMs = time.now();
+  const drains = await cycle.takeOut(hosts);
+  if ('why' in drains) return stopping() ? { ...INTERRUPTED, why: drains.why } : { kind: 'policy', ...drains };
   const [names, timeoutMs] = [hosts.map(({ name }) => name), run.timeoutMs ?? DEFAULT_WORK_TIMEOUT_MS];
   const results = await runStep(run, { step: 'working', hosts: names, timeoutMs }, (doing) =>
     run.work.perform(names, { timeoutMs, signal, time, doing, onOutput: reporter.onOutput }),
+  ).catch(
+    (error: unknown) =>
+      new Map<string, WorkResult>(
+        names.map((name) => [name, { outcome: 'failed', failure: toHostFailure(name, error) }]),
+      ),
   );
-  const after = await Promise.all(hosts.map((host) => returnToService(run, host, results.get(host.name))));
+  const after = await Promise.all(
+    hosts.map(async (host) => report(run, await finishHost(run, cycle, host, results.get(host.name)))),
+  );
   const seconds = Math.round((time.now() - startMs) / 1000);
   const findDrain = (host: string) => drains.find(({ realserver }) => realserver === host);
-  return { hosts: after.map((result) => ({ ...result, seconds, drain: findDrain(result.host) })), stop: null };
-}
-
-function createPolicyStop(why: string, hints: readonly string[] = []): StopReason {
-  return { kind: 'policy', why, hints };
+  return after.map((result) => ({ ...result, seconds, drain: findDrain(result.host) }));
 }
 
 /**
@@ -219,7 +182,7 @@ function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedH
     intervalMs: POLL_MS,
     timeoutMs: QUORUM_TIMEOUT_MS,
     read: async () => {
-      const states = await fetchAllStates(run.connections, run.time);
+      const states = await fetchAllStates(toDirectorWait(run));
       return chooseNextBatch(run.config, states, sortForMaintenance(waiting, states), size);
     },
     isDone: (next) => next.hosts.length > 0 || run.stopping(),
@@ -227,73 +190,44 @@ function waitForNextBatch(run: MaintenanceOptions, waiting: readonly MaintainedH
   });
 }
 
-/**
- * Drains the hosts, moves their MASTER roles to other directors, and withdraws them. Returns the drains once the work
- * may start, otherwise the reason why the maintenance must stop.
- */
-async function takeOutOfService(
+async function finishHost(
   run: MaintenanceOptions,
-  hosts: readonly MaintainedHost[],
-): Promise<readonly RealserverDrainResult[] | StopReason> {
-  const { config, connections, owner, openRealserver, reporter, stopping, time } = run;
-  const doing = (host: string, what: string): void => reporter.doing(host, `${formatStepNumber('draining')}, ${what}`);
-  const context = { config, connections, doing, warn: reporter.warn, stopping, time };
-  const limits = { timeoutMs: run.drainTimeoutMs ?? run.timeoutMs, onTimeout: run.onDrainTimeout };
-  const drains = await drainForMaintenance(
-    { ...context, ...limits, owner, openRealserver, note: reporter.line, what: run.work.what },
-    listDrainTargets(hosts),
-  );
-  if (stopping()) return { kind: 'interrupted', why: 'why' in drains ? drains.why : 'interrupted', hints: [] };
-  if ('why' in drains) return createPolicyStop(drains.why, drains.hints);
-  for (const { name } of hosts.filter(({ isDirector }) => isDirector)) {
-    const own = { ...context, verifier: run.verifier, director: name, timeoutMs: limits.timeoutMs };
-    const blocker =
-      (await checkWithdrawal(own, run.verifier)) ??
-      (await evacuateDirector({ ...own, resyncTimeoutMs: run.timeoutMs })) ??
-      (stopping() ? null : await withdrawForMaintenance(own, owner, run.work.what));
-    if (blocker !== null && !stopping()) return createPolicyStop(blocker.why, blocker.hints);
-  }
-  return stopping() ? { kind: 'interrupted', why: 'interrupted', hints: [] } : drains;
+  cycle: HostLifeCycle,
+  host: MaintainedHost,
+  work: WorkResult | undefined,
+): Promise<HostMaintenanceResult> {
+  const { name } = host;
+  if (work === undefined)
+    return toLeftResult(name, 'it is not known whether the maintenance command or playbook succeeded');
+  if (work.outcome === 'left') return toLeftResult(name, work.note);
+  if (work.outcome === 'failed') return { host: name, outcome: 'failed', failure: work.failure, seconds: 0 };
+  if (work.note !== null) run.reporter.doing(name, work.note);
+  return returnToService(run, cycle, host);
 }
 
 async function returnToService(
-  run: MaintenanceOptions,
+  { signal }: MaintenanceOptions,
+  cycle: HostLifeCycle,
   host: MaintainedHost,
-  workResult: WorkResult | undefined,
 ): Promise<HostMaintenanceResult> {
   const { name } = host;
-  const result = (outcome: HostMaintenanceResult['outcome'], failure: HostFailure | null): HostMaintenanceResult => {
-    const summary = failure === null ? 'done' : failure.message.replace(`${name}: `, '');
-    run.reporter.done(name, summary, outcome === 'done' ? 'changed' : 'bad');
-    return { host: name, outcome, failure, seconds: 0 };
-  };
-  if (workResult === undefined || workResult.outcome === 'left')
-    return result('left', {
-      ...createHostFailure(
-        name,
-        workResult?.note ?? 'it is not known whether the maintenance command or playbook succeeded',
-      ),
-      kind: 'interrupted',
-    });
-  if (workResult.outcome === 'failed') return result('failed', workResult.failure);
-  if (workResult.note !== null) run.reporter.doing(name, workResult.note);
-  try {
-    const problem = await waitUntilReady(run, host);
-    if (problem !== null)
-      return result('unhealthy', { ...createHostFailure(name, problem.why), hints: [...problem.hints] });
-    for (const note of await undrainAfterMaintenance(run.connections, run.time, listDrainTargets([host])))
-      run.reporter.line(note);
-    if (!host.isDirector) return result('done', null);
-    const { doing, warn } = run.reporter;
-    const why = await announceAfterMaintenance({
-      ...run,
-      director: name,
-      doing,
-      warn,
-      stopping: () => run.signal.aborted,
-    });
-    return why === null ? result('done', null) : result('unhealthy', createHostFailure(name, why));
-  } catch (error) {
-    return result('failed', toHostFailure(name, error));
-  }
+  const [outcome, failure] = await cycle.testAndReturn(host).then(
+    (problem) =>
+      problem === null
+        ? (['done', null] as const)
+        : (['unhealthy', createHostFailure(name, problem.why, problem.hints)] as const),
+    (error: unknown) => ['failed', toHostFailure(name, error)] as const,
+  );
+  if (failure !== null && signal.aborted) return toLeftResult(name, 'interrupted before it was back in service');
+  return { host: name, outcome, failure, seconds: 0 };
+}
+
+function toLeftResult(host: string, why: string): HostMaintenanceResult {
+  return { host, outcome: 'left', failure: { ...createHostFailure(host, why), kind: 'interrupted' }, seconds: 0 };
+}
+
+function report({ reporter }: MaintenanceOptions, result: HostMaintenanceResult): HostMaintenanceResult {
+  const { host, failure } = result;
+  reporter.done(host, failure?.message.replace(`${host}: `, '') ?? 'done', failure === null ? 'changed' : 'bad');
+  return result;
 }

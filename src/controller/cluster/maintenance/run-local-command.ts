@@ -28,8 +28,12 @@ export function createLocalWork(local: LocalCommand, jobs: LocalJobs): Maintenan
     what: command,
     async finished(hosts) {
       prepareFolder(jobs);
-      const done = jobs.find(hosts).filter((job) => job.work === work && hasSucceededRecently(job));
-      return new Set(done.flatMap((job) => job.hosts));
+      return new Map(
+        jobs.find(hosts).flatMap((job) => {
+          const atMs = job.work === work ? findRecentSuccess(job) : null;
+          return atMs === null ? [] : job.hosts.map((host) => [host, atMs] as const);
+        }),
+      );
     },
     forget: async (hosts) => jobs.forget(hosts),
     async perform(hosts, context) {
@@ -44,7 +48,7 @@ export function createLocalWork(local: LocalCommand, jobs: LocalJobs): Maintenan
       for (const job of jobs.find(hosts).filter((candidate) => candidate.work === work)) {
         if (readJobState(job).kind === 'running')
           record(job.hosts, await follow(job, 'waiting for the command that an earlier run started'));
-        else if (hasSucceededRecently(job))
+        else if (findRecentSuccess(job) !== null)
           record(job.hosts, () => ({ outcome: 'done', note: 'the command already succeeded in an earlier run' }));
       }
       const rest = hosts.filter((host) => !results.has(host));
@@ -99,9 +103,11 @@ function prepareFolder(jobs: LocalJobs): void {
   }
 }
 
-function hasSucceededRecently(job: LocalJob): boolean {
+/** @returns the time of the success in epoch ms, or null */
+function findRecentSuccess(job: LocalJob): number | null {
   const state = readJobState(job);
-  return state.kind === 'ended' && state.status === 0 && Date.now() - state.endedAtMs < RESULT_LIFETIME_MS;
+  if (state.kind !== 'ended' || state.status !== 0) return null;
+  return Date.now() - state.endedAtMs < RESULT_LIFETIME_MS ? state.endedAtMs : null;
 }
 
 /** The result of a job, which is the same for all its hosts. */

@@ -6,6 +6,7 @@ import { describeResyncCaveat } from '../failover/connection-caveats.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import type { DirectorConnections } from './director-connections.ts';
+import { fetchState } from './director-connections.ts';
 import { findHostProblem } from './host-health.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
 import { runStep } from './step-progress.ts';
@@ -73,9 +74,15 @@ async function waitForResync(run: ReadinessOptions, director: string): Promise<s
   const { connections, time, signal } = run;
   // The agent ends a resync at its limit, which it counts from an earlier moment.
   const timeoutMs = run.timeoutMs ?? RESYNC_LIMIT_MS;
-  const readState = async () => (await connections.views()).find((view) => view.director === director)?.state ?? null;
   const resyncs = await runStep(run, { step: 'checking health', hosts: [director], timeoutMs }, (doing) =>
-    awaitResync({ time, signal, timeoutMs, readState, doing: (what) => doing(director, what) }),
+    awaitResync({
+      time,
+      signal,
+      timeoutMs,
+      readState: () =>
+        fetchState({ connections, time, doing: run.reporter.doing, stopping: () => signal.aborted }, director),
+      doing: (what) => doing(director, what),
+    }),
   );
   const unfinished = resyncs.find(isUnderWay);
   if (unfinished !== undefined) return formatResync(unfinished);

@@ -1,4 +1,4 @@
-/** Withdraws a director for its maintenance, and restores it. An operator's own withdrawal is never changed. */
+/** Withdraws a director for its maintenance, and announces it again. An operator's own withdrawal is never changed. */
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -11,7 +11,7 @@ import type { DirectorAgent } from '../director-agent.ts';
 import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance-drains.ts';
 import { HostError } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
-import { type DirectorConnections, fetchAllViews } from './director-connections.ts';
+import { type DirectorConnections, fetchAllViews, fetchState } from './director-connections.ts';
 import type { HostProblem, MaintenanceVerifier } from './maintenance-verifier.ts';
 
 export interface AnnouncerMaintenance {
@@ -46,7 +46,7 @@ export function findMaintenanceObjections(
   findings?: readonly VerificationFinding[],
 ): string[] {
   const own = states.find((state) => state.director === director);
-  const views = states.map((state) => ({ director: state.director, state, silence: null }));
+  const views = states.map((state) => ({ director: state.director, state }));
   const objections = own ? findTemporaryWithdrawalObjections(config, own, views, findings) : [];
   return objections.map((objection) => `cannot withdraw ${director}: ${objection}`);
 }
@@ -62,7 +62,7 @@ export async function checkWithdrawal(
   return objections.length === 0 ? null : { why: objections.join('; '), hints: ['lvsctl status shows the directors'] };
 }
 
-/** @returns null once the work may start. Otherwise the director is as it was before. */
+/** @returns null once the work may start. Otherwise the director may be withdrawn or not. */
 export async function withdrawForMaintenance(
   options: AnnouncerMaintenance,
   owner: string,
@@ -71,23 +71,17 @@ export async function withdrawForMaintenance(
   const { connections, director, timeoutMs } = options;
   const { agent, state } = await readDirector(options);
   if (!state.bgp?.announcements.length) return null;
-  const isNew = state.bgp.withdrawal === undefined;
-  let isReady = false;
-  try {
-    const problem = await withdrawDirector({
-      ...options,
-      agent,
-      readViews: () => connections.views(),
-      request: isNew ? { owner, reason: formatMaintenanceReason(what) } : null,
-      timeoutMs: timeoutMs ?? DEFAULT_WITHDRAWAL_TIMEOUT_MS,
-      doing: (text) => options.doing(director, text),
-    });
-    isReady = problem === null && !options.stopping();
-    return problem;
-  } finally {
-    // If this fails too, the end of the run reports that the director stays withdrawn.
-    if (isNew && !isReady) await agent.post('/v1/announce', {}).catch(() => undefined);
-  }
+  const problem = await withdrawDirector({
+    ...options,
+    agent,
+    readViews: () => connections.views(),
+    request: state.bgp.withdrawal === undefined ? { owner, reason: formatMaintenanceReason(what) } : null,
+    timeoutMs: timeoutMs ?? DEFAULT_WITHDRAWAL_TIMEOUT_MS,
+    doing: (text) => options.doing(director, text),
+  });
+  // The directors that take the traffic must have survived the wait.
+  if (problem === null) await fetchAllViews(options);
+  return problem;
 }
 
 /** @returns why the director does not announce after its maintenance, or null */
@@ -103,16 +97,14 @@ export async function announceAfterMaintenance(options: AnnouncerMaintenance): P
 }
 
 /** An agent keeps its old name until a rename in the topology is applied. */
-async function fetchNamedStates({ connections, time }: AnnouncerMaintenance): Promise<AgentState[]> {
-  return (await fetchAllViews(connections, time)).flatMap(({ director, state }) =>
-    state ? { ...state, director } : [],
-  );
+async function fetchNamedStates(options: AnnouncerMaintenance): Promise<AgentState[]> {
+  return (await fetchAllViews(options)).map(({ director, state }) => ({ ...state, director }));
 }
 
 async function readDirector(options: AnnouncerMaintenance): Promise<{ agent: DirectorAgent; state: AgentState }> {
   const { connections, director } = options;
-  const state = (await fetchNamedStates(options)).find((own) => own.director === director);
+  const state = await fetchState(options, director);
   const agent = connections.agents().get(director);
-  if (state === undefined || agent === undefined) throw new HostError(director, 'the connection was lost');
+  if (agent === undefined) throw new HostError(director, 'the connection was lost');
   return { agent, state };
 }

@@ -3,14 +3,15 @@
  * happens before the agent on the first director is stopped.
  */
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { failHost, type HostRun, reportActivity } from '../apply/execute-host-commands.ts';
 import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { handOver } from '../failover/failover.ts';
+import { listHandOverAddresses } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import { describeResyncing, listCaveats, RESYNCING_HINT } from '../failover/hand-over-result.ts';
 import { createHostFailure, HostError, toHostFailure } from '../host-failure.ts';
+import { toDirectorView } from '../read-director.ts';
 import { getHostName, type MigrationContext } from './migration-state.ts';
 
 /** How long to wait for connections to be synced to the successor. This normally takes at most about 10 s. */
@@ -25,17 +26,20 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
   for (const hostRun of hosts) if (!(await refreshAgent(run, hostRun))) return false;
   const byName = new Map(hosts.map((hostRun) => [getHostName(hostRun), hostRun]));
   const agents = hosts.map((hostRun) => createDirectorAgent(getHostName(hostRun), hostRun.connection, run.signal));
-  const dips = config.directors.find(({ name }) => name === getHostName(host))?.dips ?? [];
   try {
-    const { moves } = planFailover(config, hosts.map(toDirectorView), {
-      instance: null,
-      to: getHostName(successor),
-      back: false,
-    });
+    const { moves } = planFailover(
+      config,
+      hosts.map((own) => toDirectorView(getHostName(own), own.facts.agent)),
+      {
+        instance: null,
+        to: getHostName(successor),
+        back: false,
+      },
+    );
     for (const move of moves) {
       const result = await handOver({
         move: { ...move, others: [] },
-        oldAddresses: dips.map(({ address }) => address),
+        ...listHandOverAddresses(config, move),
         directors: new Map(agents.map((agent) => [agent.name, agent])),
         waitMs: CONNECTION_SYNC_TIMEOUT_MS,
         resyncWaitMs: RESYNC_LIMIT_MS,
@@ -55,13 +59,4 @@ export async function handOverToAgent({ config, run, host }: MigrationContext, s
       return failHost(run, host, createHostFailure(getHostName(host), error.message, error.hints));
     return failHost(run, host, toHostFailure(getHostName(host), error));
   }
-}
-
-function toDirectorView(hostRun: HostRun): DirectorView {
-  const state = hostRun.facts.agent?.state ?? null;
-  return {
-    director: getHostName(hostRun),
-    state,
-    silence: state === null ? (hostRun.facts.agent?.silence ?? 'unknown') : null,
-  };
 }

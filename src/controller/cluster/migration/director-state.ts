@@ -4,10 +4,12 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { isUnread } from '../../../model/status/director-view.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { GRE_DEVICE } from '../../host/desired/tunnels.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { KEEPALIVED_UNIT, readKeepalivedRecord } from '../../host/operations/keepalived-service.ts';
+import { toDirectorView } from '../read-director.ts';
 
 export interface DirectorMigrationState {
   readonly director: string;
@@ -19,17 +21,21 @@ export interface DirectorMigrationState {
   readonly wasKeepalived: boolean;
   /** The hash of the agent's configuration on this director. */
   readonly configHash: string | null;
+  /** Set if the agent hangs, with the cause and the fix. */
+  readonly silence?: string;
 }
 
 export function getMigrationState(config: Config, director: string, facts: HostFacts): DirectorMigrationState {
   const keepalived = facts.units[KEEPALIVED_UNIT]?.active ?? false;
   const agent = facts.units[AGENT_UNIT]?.active ?? false;
+  const view = toDirectorView(director, facts.agent);
   return {
     director,
     speaks: keepalived ? (agent ? 'both' : 'keepalived') : agent ? 'agent' : 'nobody',
     holds: findHeldInstances(config, director, facts),
     wasKeepalived: readKeepalivedRecord(facts) !== null,
     configHash: agent ? (facts.agent?.state?.config.hash ?? null) : null,
+    ...(isUnread(view) && view.isHung && { silence: view.silence }),
   };
 }
 

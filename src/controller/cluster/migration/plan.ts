@@ -153,6 +153,7 @@ function listRefusals(
           `${director}: keepalived is not running, so there is nothing to migrate; use lvsctl apply to set up this director.`,
         ]
       : []),
+    ...sides.flatMap((state) => (state.silence === undefined || partial ? [] : `${state.director}: ${state.silence}`)),
     ...stale.map(
       (state) =>
         `${state.director}: the agent runs a different topology; run lvsctl apply --limit ${state.director} first.`,

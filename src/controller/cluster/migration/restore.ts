@@ -1,6 +1,6 @@
 /** Detects a new agent that cannot replace keepalived, and prepares the return to keepalived. */
 import type { Config } from '../../../model/config/config.ts';
-import type { InstanceState } from '../../../model/status/agent-state.ts';
+import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { failHost, runSteps } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { createHostFailure } from '../host-failure.ts';
@@ -21,14 +21,20 @@ const FAULT_HINTS = [
 /** Waits until every tracked script has a result, and fails if an instance is in FAULT then. */
 export async function verifyNoFault({ config, run, host, waitMs, allowsFault }: MigrationContext): Promise<boolean> {
   if (allowsFault) return true;
-  const listInstances = () => host.facts.agent?.state?.vrrp.instances ?? [];
   const isUnsettled = ({ state, trackers }: InstanceState): boolean =>
     state === 'FAULT' || trackers.some((tracker) => tracker.state === 'unknown');
-  const findObstacle = () => (listInstances().some(isUnsettled) ? 'waiting for the trackers' : null);
+  const findObstacle = ({ vrrp }: AgentState) => (vrrp.instances.some(isUnsettled) ? 'waiting for the trackers' : null);
   const timeoutMs = waitMs ?? getTrackerWaitMs(config);
   if (!(await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs, canStop: true, findObstacle })))
     return false;
-  const fault = listInstances().find(({ state }) => state === 'FAULT');
+  const running = host.facts.agent?.state;
+  if (!running)
+    return failHost(
+      run,
+      host,
+      createHostFailure(getHostName(host), `cannot read the agent's state: ${host.facts.agent?.silence}.`),
+    );
+  const fault = running.vrrp.instances.find(({ state }) => state === 'FAULT');
   if (fault === undefined) return true;
   const failure = `VRRP instance ${fault.name} is in FAULT: ${fault.cause}.`;
   return failHost(run, host, createHostFailure(getHostName(host), failure, FAULT_HINTS));

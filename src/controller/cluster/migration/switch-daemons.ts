@@ -1,5 +1,6 @@
 /** Migration stages that replace keepalived with lvs-agent on a director, or the reverse. */
 import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../host/desired/desired-host.ts';
@@ -106,13 +107,18 @@ export async function startAgent(context: MigrationContext): Promise<boolean> {
  * checks.
  */
 export async function waitForFirstCheckResults({ run, host }: MigrationContext): Promise<boolean> {
-  const findObstacle = (): string | null => {
-    const pending = host.facts.agent?.state?.checks.find(({ verdict }) => verdict === 'unknown');
+  const findObstacle = ({ checks }: AgentState): string | null => {
+    const pending = checks.find(({ verdict }) => verdict === 'unknown');
     return pending === undefined || run.stopping() ? null : `check ${pending.check} has no result yet`;
   };
-  return Boolean(
-    await waitForAgents(run, [host], { intervalMs: POLL_MS, timeoutMs: FIRST_RESULTS_TIMEOUT_MS, findObstacle }),
-  );
+  const end = await waitForAgents(run, [host], {
+    intervalMs: POLL_MS,
+    timeoutMs: FIRST_RESULTS_TIMEOUT_MS,
+    findObstacle,
+  });
+  if (typeof end === 'boolean') return end;
+  // A check that stays without a result does not stop the migration, but an agent that cannot be read does.
+  return Boolean(host.facts.agent?.state) || failHost(run, host, createHostFailure(getHostName(host), `${end.why}.`));
 }
 
 /** Gives the other agents their final configuration: the updated peer list and their normal priority. */

@@ -2,6 +2,8 @@
  * The last stage of an apply: cleans up the realservers that have left the topology, after their connections have
  * ended. A realserver that cannot be cleaned up does not fail the apply, but is reported as left over.
  */
+
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyHost, planDestroy } from '../destroy/destroy-host.ts';
@@ -67,10 +69,8 @@ async function waitUntilDrained(
   { name, addresses }: RemovedHost,
   deadline: number,
 ): Promise<boolean> {
-  const findObstacle = ({ facts: { agent } }: HostRun): string | null =>
-    agent?.state && !hasDrainingDestination(agent.state, addresses)
-      ? null
-      : `the removed host ${name} still has connections`;
+  const findObstacle = (state: AgentState): string | null =>
+    hasDrainingDestination(state, addresses) ? `the removed host ${name} still has connections` : null;
   const wait = {
     intervalMs: POLL_MS,
     timeoutMs: deadline - performance.now(),

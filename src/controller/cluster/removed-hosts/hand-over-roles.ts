@@ -8,6 +8,7 @@ import { createDirectorAgent } from '../director-agent.ts';
 import { formatInstanceNames, selectNextInstances } from '../failover/batch-moves.ts';
 import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
+import { listHandOverAddresses } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import { describeResyncing, listCaveats, RESYNCING_HINT } from '../failover/hand-over-result.ts';
 import { requireWorkingPaths } from '../failover/verify-failover.ts';
@@ -71,9 +72,7 @@ async function handOverNext(
   const result = await handOver({
     move,
     directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
-    oldAddresses: running.config.directors.flatMap((director) =>
-      director.name === name ? director.dips.map(({ address }) => address) : [],
-    ),
+    ...listHandOverAddresses(running.config, move),
     waitMs: CONNECTIONS_TIMEOUT_MS,
     resyncWaitMs: RESYNC_LIMIT_MS,
     mayLose: async () => true,
@@ -107,7 +106,7 @@ async function chooseMove(
   instances: readonly string[],
 ): Promise<FailoverMove> {
   const views = [...hosts].flatMap(([director, { facts }]) =>
-    facts.agent?.state ? [{ director, state: facts.agent.state, silence: null }] : [],
+    facts.agent?.state ? [{ director, state: facts.agent.state }] : [],
   );
   const listDirectors = (instance: string | undefined): string[] =>
     config.instances.find(({ name }) => name === instance)?.speakers.map(({ director }) => director) ?? [];

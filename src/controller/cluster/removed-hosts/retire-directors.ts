@@ -6,6 +6,7 @@
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listHeldExternalVips } from '../../../model/status/external-vips.ts';
+import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import { failHost, type HostRun, type Run } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyDirector, uninstallAgent } from '../destroy/destroy-host.ts';
@@ -102,12 +103,17 @@ async function requireSilence(
   { message }: HostFailure,
 ): Promise<boolean> {
   const { name } = removed;
-  const findObstacle = ({ facts: { agent } }: HostRun): string | null =>
-    agent?.state && hearsDirector(agent.state, removed) ? `still hears the removed director ${name}` : null;
+  const findObstacle = (state: AgentState): string | null =>
+    hearsDirector(state, removed) ? `still hears the removed director ${name}` : null;
   const wait = { intervalMs: POLL_MS, timeoutMs: SILENCE_TIMEOUT_MS, isStale: true, canStop: true, findObstacle };
-  const end = await waitForAgents(run, directors, wait);
+  // A director that has no agent yet has nothing to report.
+  const listening = directors.filter(({ facts }) => facts.agent?.state || facts.units[AGENT_UNIT]?.active);
+  const end = await waitForAgents(run, listening, wait);
   if (typeof end === 'boolean') return end;
-  const why = `cannot remove director ${name}: it still runs and would become a second MASTER, but SSH cannot reach it (${message})`;
+  const danger = end.host.facts.agent?.state
+    ? 'it still runs and would become a second MASTER'
+    : `it may still run (${end.why})`;
+  const why = `cannot remove director ${name}: ${danger}, but SSH cannot reach it (${message})`;
   const hint = `add ${name} to the inventory, or stop lvs-agent on it, or switch it off; then apply again`;
   return failHost(run, end.host, createHostFailure(end.host.target.wanted.host, why, [hint]));
 }

@@ -5,7 +5,8 @@ import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { getAnnouncedTraffic } from '../../../model/status/announced-traffic.ts';
 import { collectAnnouncedVips, findAnnouncement, isRouted } from '../../../model/status/announcements.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { describeDownSession, suggestFix, verifySession } from './bgp-session-state.ts';
 import { createStateFinding } from './state-finding.ts';
@@ -22,7 +23,7 @@ export function verifyAnnouncements(config: Config, views: readonly DirectorView
   const external = `the routes were not verified, because lvsctl does not read an external routing daemon; it must export the addresses of ${LEASE_INTERFACE}`;
   return [
     ...bgp.announcements.flatMap((announcement) => {
-      const states = views.flatMap(({ director, state }) => (announcement.directors.includes(director) && state) || []);
+      const states = listReadStates(views.filter(({ director }) => announcement.directors.includes(director)));
       return [
         ...verifyDirectorCount(announcement, states, isManaged),
         ...states.flatMap((state) => verifyDirector(config, announcement, state)),
@@ -30,9 +31,11 @@ export function verifyAnnouncements(config: Config, views: readonly DirectorView
         ...compareTables(announcement, states),
       ];
     }),
-    ...views.flatMap(
-      ({ director, state }) => state?.bgp?.sessions?.flatMap((one) => verifySession(config, director, one)) ?? [],
-    ),
+    ...views
+      .filter(isRead)
+      .flatMap(
+        ({ director, state }) => state.bgp?.sessions?.flatMap((one) => verifySession(config, director, one)) ?? [],
+      ),
     ...(isManaged ? [] : [createStateFinding('state.routes_unknown', {}, external)]),
   ];
 }

@@ -6,12 +6,13 @@ import { findBlockObjections } from '../../../model/config/block-policy.ts';
 import { parseClientNetwork } from '../../../model/config/client-network.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';
 
 export function verifyBlocks(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
-  const all = collectBlocks(views.flatMap(({ state }) => state ?? []));
+  const all = collectBlocks(listReadStates(views));
   const networks = all.flatMap(({ network }) => parseClientNetwork(network) ?? []);
   const wide = (networks.length === 0 ? [] : findBlockObjections(config, networks)).map(({ message }) =>
     createStateFinding('state.block_too_wide', {}, `a block may shut out legitimate clients: ${message}`, [
@@ -21,7 +22,9 @@ export function verifyBlocks(config: Config, views: readonly DirectorView[]): Ve
   return [...wide, ...views.flatMap((view) => verifyDirector(view, all.length > 0))];
 }
 
-function verifyDirector({ director, state, foreign }: DirectorView, hasBlocks: boolean): VerificationFinding[] {
+function verifyDirector(view: DirectorView, hasBlocks: boolean): VerificationFinding[] {
+  const { director } = view;
+  const [state, foreign] = isRead(view) ? [view.state, undefined] : [null, view.foreign];
   const error = state?.blocks?.error;
   if (error != null) {
     const message = `the firewall rules on ${director} do not match the blocks: ${error}`;

@@ -1,15 +1,15 @@
 /** Turns what an agent reports about itself into findings: alarms, holds and its configuration. Does no I/O. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
+import { isUnread, listReadStates } from '../../../model/status/director-view.ts';
 import { formatStaleDrainAlarm } from '../../../model/status/drain.ts';
 import { formatHoldAlarm } from '../../../model/status/master-role-blocked-alarm.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/trial.ts';
 import { formatSilentPeer } from '../../../model/status/unresponsive-peer-alarm.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding, type StateCode } from './state-finding.ts';
 
-export function describeUnreadable({ director, silence, foreign }: DirectorView): VerificationFinding {
-  const cause = silence ?? 'its agent does not respond';
+export function describeUnreadable({ director, silence: cause, foreign }: UnreadDirector): VerificationFinding {
   // SSH errors already start with the host name.
   const isNamed = cause.startsWith(`${director}:`) || cause.startsWith(`${director} (`);
   const message = foreign
@@ -27,11 +27,11 @@ export function verifyDirector(
 ): VerificationFinding[] {
   const { at, alarms, config, ipvs, holds = [], overrides, sync } = state;
   // A peer that runs keepalived has no agent that could be heard. All releases word this alarm the same.
-  const expected = views.flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
+  const expected = views
+    .filter(isUnread)
+    .flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
   const errors = [config.error, ipvs.inSync ? ipvs.error : null].filter((error) => error !== null);
-  const newest = Math.max(
-    ...views.map((view) => (view.state === null ? 0 : getConfirmedConfig(view.state).generation)),
-  );
+  const newest = Math.max(...listReadStates(views).map((own) => getConfirmedConfig(own).generation));
   const outdated = `its configuration is outdated (generation ${config.generation}, another director has ${newest}); run lvsctl apply`;
   const syncFault = sync?.sends ? 'only sends' : sync?.hears ? 'only receives' : 'is off';
   const texts: [StateCode, readonly string[]][] = [

@@ -5,19 +5,20 @@ import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import {
   findExternalVipHolders,
   findExternalVipInterface,
   listHeldExternalVips,
 } from '../../../model/status/external-vips.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';
 
 export function verifyExternalVips(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
   const { externalVips = [] } = config;
   if (externalVips.length === 0 || views.length === 0) return [];
-  const states = config.directors.map(({ name }) => views.find(({ director }) => director === name)?.state ?? null);
+  const states = config.directors.map(({ name }) => findReadState(views, name));
   return config.services.flatMap((service) => {
     const vips = [...new Set(service.listen.map(({ address }) => address))];
     const gateways = listGateways(config, service);

@@ -60,13 +60,24 @@ export interface PathProblem {
   readonly realserver?: string;
   readonly message: string;
   readonly hints?: readonly string[];
+  readonly unread?: true;
   /** Set on a warning that would be a failure if the service had clients on other networks. */
   readonly failsOffSegmentClients?: boolean;
 }
 
 export function toFinding(director: string | null, problem: PathProblem): VerificationFinding {
-  const { code, severity, service = null, realserver = null, message, hints = [] } = problem;
-  return { code, severity, director, instance: null, service, realserver, message, hints: [...hints] };
+  const { code, severity, service = null, realserver = null, message, hints = [], unread } = problem;
+  return {
+    code,
+    severity,
+    director,
+    instance: null,
+    service,
+    realserver,
+    message,
+    hints: [...hints],
+    ...(unread && { unread }),
+  };
 }
 
 /** Rates a fault of a realserver. No client notices the fault while the realserver is drained or marked as down. */

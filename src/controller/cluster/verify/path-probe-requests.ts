@@ -1,15 +1,16 @@
 /** Asks an agent to probe paths, in batches that it can finish within its time limit. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { type PathProbeResult, pathProbeReport } from '../../../model/status/path-probe-report.ts';
+import { pathProbeReport } from '../../../model/status/path-probe-report.ts';
 import { parseRawHttpResponse } from '../../host/facts/http-response.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { parseAgentError } from '../agent-error.ts';
 import { describeError } from './path-finding.ts';
+import type { ProbeResult } from './path-probe-rules.ts';
 import { listUnsentProbes, type ProbeOutcome } from './path-probe-rules.ts';
 
-/** The agent stops its probes after 20 s, and their repeats after 20 s more. A timeout here breaks the connection. */
-const PROBE_TIMEOUT_MS = 90_000;
+/** The agent stops its probes after 20 s, and their repeats after 20 s more. */
+const PROBE_SECONDS = 85;
 /** With names of the greatest length, a request for this many paths still fits in the agent's 256 KiB. */
 const MAX_BATCH_PATHS = 800;
 /** No further batch is sent after this many paths got no answer, because each of them takes seconds. */
@@ -24,7 +25,7 @@ export async function requestProbes(
   services: readonly ServiceConfig[],
   signal: AbortSignal | undefined,
 ): Promise<ProbeOutcome> {
-  const results: PathProbeResult[] = [];
+  const results: ProbeResult[] = [];
   let unanswered = 0;
   let stopReason: string | undefined;
   for (const batch of splitIntoBatches(services)) {
@@ -32,7 +33,13 @@ export async function requestProbes(
     if ('reason' in outcome) {
       if (results.length === 0) return outcome;
       stopReason = outcome.reason;
-      results.push(...listUnsentProbes(batch).map((probe) => ({ ...probe, detail: outcome.reason })));
+      results.push(
+        ...listUnsentProbes(batch).map((probe) => ({
+          ...probe,
+          detail: outcome.reason,
+          ...(outcome.unread && { unread: outcome.unread }),
+        })),
+      );
       continue;
     }
     for (const probe of outcome) results.push(probe);
@@ -70,22 +77,23 @@ async function requestBatch(
   // An agent before 0.13.0 ignores `paths`, and probes each of the realservers in each of the services.
   const body = { services: [...only.keys()], realservers: [...new Set([...only.values()].flat())], paths: [...only] };
   try {
-    const request = buildAgentRequest('POST', '/v1/probe', `${JSON.stringify(body)}\n`);
-    const limits = { timeoutMs: PROBE_TIMEOUT_MS, ...(signal ? { signal } : {}) };
+    const request = buildAgentRequest('POST', '/v1/probe', `${JSON.stringify(body)}\n`, PROBE_SECONDS);
+    const limits = { timeoutMs: (PROBE_SECONDS + 5) * 1000, ...(signal ? { signal } : {}) };
     const { steps } = await connection.runScript([{ name: AGENT_STEP, commands: [request] }], limits);
     const outcome = parseProbeResponse(steps[0]?.stdout ?? '');
     return 'reason' in outcome
       ? outcome
       : outcome.filter((probe) => only.get(probe.service)?.includes(probe.realserver));
   } catch (error) {
-    return { reason: describeError(error) };
+    return { reason: describeError(error), unread: true };
   }
 }
 
 function parseProbeResponse(printed: string): ProbeOutcome {
   const response = parseRawHttpResponse(printed);
   if (response?.status === 404) return { reason: 'its agent is too old; lvsctl apply upgrades it' };
-  if (response?.status !== 200) return { reason: `the request to its agent failed: ${parseAgentError(printed)}` };
+  if (response?.status !== 200)
+    return { reason: `the request to its agent failed: ${parseAgentError(printed)}`, unread: true };
   const probes = pathProbeReport.safeParse(JSON.parse(response.body)).data?.probes;
   return probes ?? { reason: "its agent's response is not understood" };
 }

@@ -10,8 +10,11 @@ import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
 import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
 
+/** `unread` is set if the director did not answer the request for the probe. */
+export type ProbeResult = PathProbeResult & { readonly unread?: true };
+
 /** The results of a director's probes, or the reason why it sent none. */
-export type ProbeOutcome = readonly PathProbeResult[] | { readonly reason: string };
+export type ProbeOutcome = readonly ProbeResult[] | { readonly reason: string; readonly unread?: true };
 
 interface JudgedProbe {
   readonly result: PathProbeResult;
@@ -58,7 +61,9 @@ export function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeR
 function describeSkipped(director: string, outcome: ProbeOutcome): PathProblem[] {
   if ('reason' in outcome) {
     const message = `no probe was sent through ${director}: ${outcome.reason}`;
-    return [{ code: 'path.probe_unsupported', severity: 'not-verified', message }];
+    return [
+      { code: 'path.probe_unsupported', severity: 'not-verified', message, ...(outcome.unread && { unread: true }) },
+    ];
   }
   const skipped = outcome.filter((result) => result.outcome === 'skipped');
   return [...Map.groupBy(skipped, ({ service }) => service)].map(([service, results]) => ({
@@ -66,6 +71,7 @@ function describeSkipped(director: string, outcome: ProbeOutcome): PathProblem[]
     severity: 'not-verified',
     service,
     message: `service ${service} was not probed through ${director} to ${formatNames(results.map(({ realserver }) => realserver))}: ${results[0]?.detail}`,
+    ...(results.some(({ unread }) => unread) && { unread: true }),
   }));
 }
 

@@ -6,7 +6,8 @@
 import type { Config } from '../../../model/config/config.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, isRead } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
@@ -40,6 +41,9 @@ export interface PathVerificationOptions {
   readonly signal?: AbortSignal;
 }
 
+/** The director has answered, but has nothing to test. */
+class MissingConfigError extends Error {}
+
 /**
  * Tests the paths. A host that fails or has no connection gives a `not-verified` finding.
  * @throws the reason of `signal`, and nothing else
@@ -54,6 +58,7 @@ export async function verifyPaths(options: PathVerificationOptions): Promise<Ver
         (error: unknown): PathProblem => ({
           code: 'path.not_tested',
           severity: 'not-verified',
+          ...(!(error instanceof MissingConfigError) && { unread: true }),
           message: `the paths through ${director} were not verified: ${describeError(error)}`,
         }),
       ),
@@ -88,10 +93,10 @@ export async function verifyHandshakes(
 ): Promise<VerificationFinding[]> {
   const hosts = createHostReader(connections, signal);
   const skippedNames = new Set(skipped);
-  const findings = views.map(async ({ director, state }) => {
+  const findings = views.filter(isRead).map(async ({ director, state }) => {
     const own = selectDirectorConfig(config, director);
     const services = own.services.filter(({ name }) => !skippedNames.has(name));
-    if (state === null || services.length === 0) return [];
+    if (services.length === 0) return [];
     const rule = findStalledHandshakes({ director, config: own, state, services, areNamed: false, hosts });
     return (await guardRule(director, 'the live connections', rule)).map((problem) => toFinding(director, problem));
   });
@@ -107,11 +112,12 @@ async function probeThrough(
   if (connection === undefined) throw new Error('lvsctl is not connected to the host');
   const { signal, omitted } = options;
   const running = (await readConfigFile(connection, signal ? { signal } : {})).config;
-  if (!Array.isArray(running?.services)) throw new Error(`${AGENT_PATHS.config} is missing or cannot be read`);
+  if (!Array.isArray(running?.services))
+    throw new MissingConfigError(`${AGENT_PATHS.config} is missing or cannot be read`);
   const config = selectDirectorConfig(running, director);
   const selected = selectPaths(config.services.map(omitUnusedDestinations), options);
   const services = filterRealservers(selected, (service, name) => !omitted?.get(service)?.has(name));
-  const known = options.views?.find((view) => view.director === director)?.state;
+  const known = findReadState(options.views ?? [], director);
   const state = known ?? (await createDirectorAgent(director, connection, signal).state());
   const probes = await requestProbes(connection, services, signal);
   return {

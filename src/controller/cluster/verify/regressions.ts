@@ -10,6 +10,7 @@ import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findReadState, isRead } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { isComingUp } from './service-state.ts';
 import { hasCode } from './state-finding.ts';
@@ -67,7 +68,7 @@ function toSubjectKey({ code, service, realserver }: VerificationFinding): strin
 
 function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
   const { director, config, heldInstances } = update;
-  const responding = baseline.views.flatMap((view) => (view.state === null ? [] : [view.director]));
+  const responding = baseline.views.filter(isRead).map((view) => view.director);
   const isAboutHearing = hasCode(finding, 'state.master_not_heard', 'state.no_master', 'state.multiple_masters');
   if (isAboutHearing && heldInstances.includes(finding.instance ?? '')) return false;
   if (hasCode(finding, 'state.no_master') && awaitsGroupMaster(baseline, update, finding.instance)) return false;
@@ -133,9 +134,9 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
 
 /** Whether checks of the service were passing again, so that a new failure is not the old fault. */
 function wasRecovering({ views }: Baseline, directors: readonly string[], service: string): boolean {
-  return views.some(
-    ({ director, state }) => directors.includes(director) && state !== null && listRecovering(state).has(service),
-  );
+  return views
+    .filter(isRead)
+    .some(({ director, state }) => directors.includes(director) && listRecovering(state).has(service));
 }
 
 const listRecovering = memoize(
@@ -169,9 +170,7 @@ function isFaultOfNewService(service: ServiceConfig, finding: VerificationFindin
  * `only_when_master`, only the MASTER has results for the service.
  */
 function findReferenceDirectors({ directors, views }: Baseline, director: string, service: string): string[] {
-  const active = directors.filter(
-    (name) => !views.find((view) => view.director === name)?.state?.waiting?.includes(service),
-  );
+  const active = directors.filter((name) => !findReadState(views, name)?.waiting?.includes(service));
   return active.includes(director) ? [director] : active;
 }
 

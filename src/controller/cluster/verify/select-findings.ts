@@ -1,6 +1,7 @@
 /** Selects the state findings that answer the questions of single commands. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import { verifyState } from './state-verification.ts';
@@ -9,7 +10,7 @@ import { verifyState } from './state-verification.ts';
 export function listAlarms(findings: readonly VerificationFinding[], views: readonly DirectorView[]): string[] {
   const isAlarm = (finding: VerificationFinding): boolean => {
     if (hasCode(finding, 'state.agent_unreadable'))
-      return !views.find(({ director }) => director === finding.director)?.foreign;
+      return !views.filter(isUnread).find(({ director }) => director === finding.director)?.foreign;
     if (finding.severity === 'not-verified')
       return hasCode(finding, 'state.master_unknown', 'state.external_vip_unknown', 'state.announcer_unknown');
     // The agent has its own alarm for the rules of blocks.

@@ -7,7 +7,8 @@ import type { Config } from '../../../model/config/config.ts';
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { verifyAnnouncements } from './announcement-state.ts';
 import { verifyBlocks } from './block-state.ts';
@@ -29,20 +30,19 @@ export interface Verification {
 /** @param views - the directors that were asked; a director of `config` that is missing here is not judged */
 export function verifyState(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
   return [
-    ...views.filter(({ state }) => state === null).map(describeUnreadable),
+    ...views.filter(isUnread).map(describeUnreadable),
     ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
     ...verifyUnlistedInstances(config, views),
     ...verifyExternalVips(config, views),
     ...verifyAnnouncements(config, views),
     ...verifyBlocks(config, views),
-    ...views.flatMap(({ director, state }) => {
-      if (state === null) return [];
-      return [
+    ...views
+      .filter(isRead)
+      .flatMap(({ director, state }) => [
         ...verifyPeerSync(director, state, views),
         ...verifyServices(selectDirectorConfig(config, director), director, state),
         ...verifyDirector(director, state, views),
-      ];
-    }),
+      ]),
   ];
 }
 
@@ -54,7 +54,7 @@ function verifyPeerSync(
 ): VerificationFinding[] {
   if (exchange === undefined || exchange.key === null) return [];
   return exchange.peers.flatMap((peer) => {
-    const sender = views.find((view) => view.director === peer.director)?.state?.exchange;
+    const sender = findReadState(views, peer.director)?.exchange;
     const isSending =
       sender !== undefined && sender.key !== null && sender.peers.some((to) => to.director === director);
     if (!isSending || (peer.heardAt !== null && at - peer.heardAt < PEER_TIMEOUT_MS)) return [];

@@ -9,7 +9,8 @@ import { indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { listServedAddresses } from './external-vip-state.ts';
 import { listServiceChecks } from './service-lookup.ts';
@@ -22,6 +23,8 @@ export interface ChangeHistory {
   readonly viewsBefore?: readonly DirectorView[];
   /** The services that the change has added. */
   readonly newServices?: ReadonlySet<string>;
+  /** The directors on which the result depends. The command fails if one of them does not answer. */
+  readonly required?: readonly string[];
 }
 
 /** Returns the report of a command. Only the findings that fail the command keep the severity `failure`. */
@@ -31,10 +34,17 @@ export function judgeVerification(
   history: ChangeHistory = {},
 ): VerificationReport {
   const findings = verification.findings.map((finding): VerificationFinding => {
+    if (isUnanswered(finding) && history.required?.includes(finding.director ?? ''))
+      return { ...finding, severity: 'failure' };
     const isTolerated = finding.severity === 'failure' && !failsCommand(config, finding, verification.views, history);
     return isTolerated ? { ...finding, severity: 'warning' } : finding;
   });
   return toReport(findings);
+}
+
+/** Whether a test is missing because its director did not answer. */
+export function isUnanswered(finding: VerificationFinding): boolean {
+  return finding.unread === true || hasCode(finding, 'state.agent_unreadable');
 }
 
 export function toReport(findings: readonly VerificationFinding[]): VerificationReport {
@@ -63,7 +73,7 @@ function failsCommand(
     hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict', 'state.route_missing')
   )
     return true;
-  const state = views.find(({ director }) => director === finding.director)?.state;
+  const state = findReadState(views, finding.director);
   // If a fault in an instance leaves its VIPs without a director, a finding about the whole cluster says so.
   if (state == null || (finding.service === null && finding.instance !== null)) return false;
   const services =
@@ -98,11 +108,10 @@ function isNotStarted(
   // On a port that no check tests, only the path verification notices a missing application.
   if (showsMissingApplication(finding)) return isNew && !checksEveryListener(config);
   if (!hasCode(finding, 'state.no_healthy_realserver')) return false;
-  const checks = views.flatMap(({ state }) => (state ? listServiceChecks(state, name) : []));
+  const checks = listReadStates(views).flatMap((state) => listServiceChecks(state, name));
   const failing = new Set(checks.flatMap(({ realserver, verdict }) => (verdict === 'down' ? [realserver] : [])));
-  if (failing.size === 0 || views.some(({ state }) => state !== null && hasHealthyRealserver(state, name)))
-    return false;
-  return isNew || ![...viewsBefore, ...views].some(({ state }) => state !== null && hasEverServed(state, name));
+  if (failing.size === 0 || listReadStates(views).some((state) => hasHealthyRealserver(state, name))) return false;
+  return isNew || !listReadStates([...viewsBefore, ...views]).some((state) => hasEverServed(state, name));
 }
 
 /** Whether a path finding may only mean that the application is not running. */

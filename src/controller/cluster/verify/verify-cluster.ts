@@ -5,7 +5,8 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { formatCount } from '../../../model/input-limits.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { createDirectorAgent, runNewChecks } from '../director-agent.ts';
@@ -31,6 +32,8 @@ export interface ClusterAccess {
   readonly signal?: AbortSignal | undefined;
   /** The hosts that a verdict is about. Any other host counts as unread if it answers late. @default all hosts */
   readonly awaited?: readonly string[] | undefined;
+  /** The directors whose agent hung when the command began. They get no more time than at that first read. */
+  readonly hung?: readonly UnreadDirector[];
   /** @default the system clock */
   readonly time?: PollClock | undefined;
   /** @default verifyPaths */
@@ -55,7 +58,7 @@ export interface VerificationOptions {
 export async function verifyCluster(access: ClusterAccess, options: VerificationOptions = {}): Promise<Verification> {
   const { paths = {}, watchesAllTraffic } = options;
   const { findings, views } = await waitUntilSettled(access, options);
-  const responding = views.flatMap(({ director, state }) => (state === null ? [] : [director]));
+  const responding = views.filter(isRead).map(({ director }) => director);
   const more = await Promise.all([
     paths ? verifyClusterPaths(access, { directors: responding, ...paths }) : [],
     watchesAllTraffic ? verifyHandshakes(access, views, paths === false ? [] : (paths.services ?? [])) : [],
@@ -132,8 +135,8 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
 }
 
 function findChecksComingUp(views: readonly DirectorView[], director: string | undefined): VerificationFinding[] {
-  const view = views.find((candidate) => candidate.director === director);
-  return view?.state?.checks.filter(isComingUp).map((check) => describeCheckComingUp(view.director, check)) ?? [];
+  const view = views.filter(isRead).find((candidate) => candidate.director === director);
+  return view?.state.checks.filter(isComingUp).map((check) => describeCheckComingUp(view.director, check)) ?? [];
 }
 
 /** The reads that have had no answer in time. Another read of that director would only wait behind them. */
@@ -145,14 +148,14 @@ export function readDirectors(access: ClusterAccess, patienceMs = PATIENCE_MS): 
   const isAwaited = (director: string): boolean => awaited?.includes(director) ?? true;
   const reads = config.directors.map(({ name: director }) => {
     const connection = connections.get(director);
-    const unread = (silence: string): DirectorView => ({ director, state: null, silence });
+    const unread = (silence: string): DirectorView => ({ director, silence });
     if (connection === undefined) return { view: unread('this run has no connection to it') };
     const late = unread('it does not answer');
     if (!isAwaited(director) && lateReads.has(connection)) return { view: late };
     const view = createDirectorAgent(director, connection, signal)
-      .state()
+      .state(isAwaited(director) && !access.hung?.some((own) => own.director === director) ? 'patient' : 'quick')
       .then(
-        (state): DirectorView => ({ director, state, silence: null }),
+        (state): DirectorView => ({ director, state }),
         (error: unknown) => unread(toHostFailure(director, error).message.replace(`${director}: `, '')),
       )
       .finally(() => lateReads.delete(connection));

@@ -4,8 +4,9 @@ import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listInstanceIds, listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
+import type { DirectorView, ReadDirector } from '../../../model/status/director-view.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { listRouteErrors } from '../../../model/status/vrrp-route-status.ts';
 import { createStateFinding } from './state-finding.ts';
@@ -19,13 +20,15 @@ type Member = Master;
 type Election = Pick<InstanceConfig, 'name' | 'foreignPeers'>;
 
 export function verifyInstance(config: InstanceConfig, views: readonly DirectorView[]): VerificationFinding[] {
-  const speakers = views.filter((view) => config.speakers.some(({ director }) => director === view.director));
+  const speakers = views
+    .filter(isRead)
+    .filter((view) => config.speakers.some(({ director }) => director === view.director));
   const members = speakers.flatMap((view) => findMember(config, view));
   const missing = speakers.filter(({ director }) => !members.some((member) => member.director === director));
   const masters = findMasters(members);
   const notRunning = missing.flatMap((view) => describeMissingMember(config.name, view));
   const isApplied = members.length > 0 || notRunning.some(({ severity }) => severity === 'failure');
-  const isAllRead = speakers.filter(({ state }) => state !== null).length === config.speakers.length;
+  const isAllRead = speakers.length === config.speakers.length;
   return [
     ...(isApplied ? verifyMasterCount(config, members, masters, isAllRead) : []),
     ...notRunning,
@@ -38,11 +41,13 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
 export function verifyUnlistedInstances({ instances }: Config, views: readonly DirectorView[]): VerificationFinding[] {
   const names = new Set(instances.map(({ name }) => name));
   const ids = new Set(instances.flatMap(listInstanceIds));
-  const running = views.flatMap(({ director, state }) =>
-    (state?.vrrp.instances ?? [])
-      .filter((instance) => !names.has(instance.name) && !listRouterIds(instance).some((id) => ids.has(id)))
-      .map((instance) => ({ director, at: state?.at ?? 0, instance })),
-  );
+  const running = views
+    .filter(isRead)
+    .flatMap(({ director, state }) =>
+      state.vrrp.instances
+        .filter((instance) => !names.has(instance.name) && !listRouterIds(instance).some((id) => ids.has(id)))
+        .map((instance) => ({ director, at: state.at, instance })),
+    );
   return [...Map.groupBy(running, ({ instance }) => instance.name)].flatMap(([name, members]) =>
     verifyMasterCount({ name, foreignPeers: [] }, members, findMasters(members), true).map(({ message }) =>
       createStateFinding('state.unlisted_instance', { instance: name }, message),
@@ -54,8 +59,8 @@ export function verifyUnlistedInstances({ instances }: Config, views: readonly D
  * Finds the running instance by its name or, if it was renamed, by its VIPs. An instance that shares only the name is
  * another virtual router, which an apply is about to replace.
  */
-function findMember(config: InstanceConfig, { director, state }: DirectorView): Member[] {
-  if (state === null || !state.vrrp.alive) return [];
+function findMember(config: InstanceConfig, { director, state }: ReadDirector): Member[] {
+  if (!state.vrrp.alive) return [];
   const { instances } = state.vrrp;
   const { name, vrid, vips } = config;
   const sharesVip = (running: InstanceState): boolean =>
@@ -79,8 +84,7 @@ function findMasters(members: readonly Member[]): Member[] {
   return staying.length > 0 ? staying : all;
 }
 
-function describeMissingMember(instance: string, { director, state }: DirectorView): VerificationFinding[] {
-  if (state === null) return [];
+function describeMissingMember(instance: string, { director, state }: ReadDirector): VerificationFinding[] {
   const subject = { director, instance };
   if (state.vrrp.alive) {
     const message = `${director} does not run VRRP instance ${instance} yet`;

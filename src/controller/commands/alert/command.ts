@@ -1,7 +1,7 @@
 /** `lvsctl alert test`: makes each director send a test alert, and prints what the servers answered. */
 import { Command } from 'commander';
-import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
-import { closeDirectors, openDirectors } from '../../cluster/poll-directors.ts';
+import { toUrgent } from '../../cluster/connect-deadline.ts';
+import { withDirectorPool } from '../../cluster/director-pool.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
@@ -44,25 +44,23 @@ async function run(options: ClusterOptions): Promise<number> {
   const selected = targets.filter(({ wanted }) => wanted.director !== null);
   if (selected.length === 0)
     throw new Failure(EXIT.badInput, `--limit ${options.limit} selects no director, and only directors send alerts`);
-  const directors = await openDirectors(selected, withConnectDeadline(connect));
-  try {
-    const results = await Promise.all(directors.map((director) => testDirector(director, config.alerts)));
-    const code = toExitCode(results.flatMap(listOutcomes));
-    output.document({
-      schema: 1,
-      cluster: config.cluster,
-      accepted: code === EXIT.success,
-      directors: results.map(({ director, channels, failure }) => ({
-        director,
-        channels,
-        error: failure?.message ?? null,
-      })),
-    });
-    printResults(results, output);
-    return code;
-  } finally {
-    await closeDirectors(directors);
-  }
+  const answers = await withDirectorPool(toUrgent({ targets, connect }), (pool) =>
+    pool.eachAgent((connection, director) => testDirector(director, connection, config.alerts)),
+  );
+  const results = answers.map((own) => ('kind' in own ? { director: own.host, channels: [], failure: own } : own));
+  const code = toExitCode(results.flatMap(listOutcomes));
+  output.document({
+    schema: 1,
+    cluster: config.cluster,
+    accepted: code === EXIT.success,
+    directors: results.map(({ director, channels, failure }) => ({
+      director,
+      channels,
+      error: failure?.message ?? null,
+    })),
+  });
+  printResults(results, output);
+  return code;
 }
 
 function listOutcomes({ channels, failure }: DirectorResult): Outcome[] {

@@ -1,8 +1,7 @@
 /** Asks the agent on one director to send a test alert. */
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import { type AlertTestResult, alertTestReport } from '../../../model/status/alert-test.ts';
-import { createHostFailure, HostError, type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
-import type { PolledDirector } from '../../cluster/poll-directors.ts';
+import { createHostFailure, HostError, type HostFailure } from '../../cluster/host-failure.ts';
 import { AgentFailure } from '../../transport/agent-client/agent-failure.ts';
 import { createAgentClient, createDialer, parseErrorResponse } from '../../transport/agent-client/client.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
@@ -17,18 +16,14 @@ export interface DirectorResult {
 /** The agent ends the test after 60 s. */
 const TIMEOUT_MS = 70_000;
 
+/** @throws HostError, AgentFailure, ConnectionFailure */
 export async function testDirector(
-  { target, connection, failure }: PolledDirector,
+  director: string,
+  connection: Connection,
   wanted: AlertsConfig,
 ): Promise<DirectorResult> {
-  const director = target.wanted.host;
-  if (connection === null) return { director, channels: [], failure };
-  try {
-    const channels = await requestTest(director, connection);
-    return { director, channels, failure: findUntestedChannel(director, channels, wanted) };
-  } catch (error) {
-    return { director, channels: [], failure: toHostFailure(director, error) };
-  }
+  const channels = await requestTest(director, connection);
+  return { director, channels, failure: findUntestedChannel(director, channels, wanted) };
 }
 
 async function requestTest(director: string, connection: Connection): Promise<AlertTestResult[]> {

@@ -12,6 +12,7 @@ import { removeStaleLocks } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
+import { listHungDirectors } from '../../cluster/read-director.ts';
 import { closeHostConnections, listConnections } from '../../cluster/read-hosts.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT, getRunOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
@@ -219,7 +220,8 @@ async function applyPlans(
     output,
     async (lockedRun) => {
       const { config, connections, force } = snapshot;
-      const verifier = new ApplyVerifier({ config, connections, signal: lockedRun.signal }, force);
+      const hung = listHungDirectors(snapshot.hostSnapshots);
+      const verifier = new ApplyVerifier({ config, connections, hung, signal: lockedRun.signal }, force);
       const outcome = await withHistory(lockedRun, history, () => applyHosts(lockedRun, verifier));
       const summaries = outcome === 'done' ? [] : await summarizeDirectors(lockedRun, verifier.access);
       return { run: lockedRun, ended: outcome, verification: verifier.result, directors: summaries };

@@ -11,7 +11,8 @@ import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
 import { blockClients } from '../../cluster/block/block-clients.ts';
 import { computeEndTime } from '../../cluster/director-broadcast.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';
@@ -20,7 +21,7 @@ import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { parseTimedChange, type TimedChangeOptions } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
-import { buildDirectorResults, formatPartialScope, printDirectorFailures } from '../drain/render.ts';
+import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';
 import { requireNetworks } from './networks.ts';
 
 interface BlockOptions extends ClusterOptions, TimedChangeOptions {
@@ -94,15 +95,13 @@ async function block(texts: readonly string[], options: BlockOptions): Promise<n
     const end = until === null ? 'until you unblock it' : `until ${formatUtcTime(until)} UTC`;
     const scope = formatPartialScope(result.confirmed, failures) ?? ' on all directors';
     if (isChanged) for (const network of networks) output.text(`${network} is blocked${scope}, ${end}`);
-    printDirectorFailures(output, failures, result.confirmed, 'block', 'block ADDRESS');
-    output.document({
+    return finishCommand(output, listDirectorProblems(failures, result.confirmed, 'block', 'block ADDRESS'), {
       schema: 1,
       cluster: config.cluster,
       blocks: collectBlocks(result.confirmed).filter(({ network }) => networks.includes(network)),
       directors: buildDirectorResults(states, failures),
       warnings,
     });
-    return toExitCode(failures.map(({ kind }) => kind));
   });
 }
 
@@ -137,13 +136,12 @@ async function list(texts: readonly string[], options: BlockOptions): Promise<nu
   const output = createOutput(options);
   if (texts.length > 0) throw new Failure(EXIT.badInput, '--list takes no address');
   const cluster = await openCluster(options, { isReadOnly: true, needsSecrets: false });
-  return await withDirectorAgents(cluster, { verb: 'list the blocks', ctl: 'blocks' }, async (session) => {
-    printList(session, output);
-    return toExitCode(session.absent.map(({ kind }) => kind));
-  });
+  return await withDirectorAgents(cluster, { verb: 'list the blocks', ctl: 'blocks' }, async (session) =>
+    printList(session, output),
+  );
 }
 
-function printList({ config, states, absent }: DirectorAgents, output: Output): void {
+function printList({ config, states, absent }: DirectorAgents, output: Output): number {
   const blocks = collectBlocks(states);
   const rows = buildBlockRows(blocks, config.directors.length).map((row) => row.map(toSingleLine));
   const warnings = states.flatMap(({ director, blocks: own }) =>
@@ -152,7 +150,6 @@ function printList({ config, states, absent }: DirectorAgents, output: Output): 
   const none = `no client is blocked${absent.length > 0 ? ' on the directors that responded' : ''}`;
   output.text(blocks.length > 0 ? formatTable(rows) : none);
   for (const warning of warnings) output.warn(warning);
-  for (const { message } of absent) output.error(message);
   const directors = buildDirectorResults(states, absent);
-  output.document({ schema: 1, cluster: config.cluster, blocks, directors, warnings });
+  return finishCommand(output, absent, { schema: 1, cluster: config.cluster, blocks, directors, warnings });
 }

@@ -3,14 +3,16 @@ import { Command } from 'commander';
 import { containsNetwork, formatClientNetwork, parseClientNetwork } from '../../../model/config/client-network.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
 import { unblockClients } from '../../cluster/block/block-clients.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { withDirectorAgents } from '../context/director-session.ts';
 import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { createYesOption } from '../context/yes-option.ts';
-import { buildDirectorResults, formatPartialScope, printDirectorFailures } from '../drain/render.ts';
+import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';
 import { requireNetworks } from './networks.ts';
 
 interface UnblockOptions extends ClusterOptions {
@@ -75,12 +77,19 @@ async function unblock(texts: readonly string[], options: UnblockOptions): Promi
     const failures = [...absent, ...result.failures];
     const unblocked = classify(networks, before);
     const scope = formatPartialScope(result.confirmed, failures) ?? '';
-    if (result.confirmed.length > 0 || failures.length === 0) printAll(unblocked, scope, output);
+    const isKnown = result.confirmed.length > 0 || failures.length === 0;
+    if (isKnown && unblocked.length === 0) output.text(`no client is blocked${scope}`);
+    const problems = isKnown ? unblocked.flatMap((item) => report(item, scope, output)) : [];
     for (const warning of result.warnings) output.warn(warning);
-    printDirectorFailures(output, failures, result.confirmed, 'unblock', 'unblock ADDRESS');
+    problems.push(...listDirectorProblems(failures, result.confirmed, 'unblock', 'unblock ADDRESS'));
     const directors = buildDirectorResults(states, failures);
-    output.document({ schema: 1, cluster: config.cluster, networks: unblocked, directors, warnings: result.warnings });
-    return toExitCode([...failures.map(({ kind }) => kind), unblocked.some(isStillBlocked) ? 'policy' : 'done']);
+    return finishCommand(output, problems, {
+      schema: 1,
+      cluster: config.cluster,
+      networks: unblocked,
+      directors,
+      warnings: result.warnings,
+    });
   });
 }
 
@@ -101,23 +110,17 @@ function isStillBlocked({ wasBlocked, coveredBy, contains }: Unblocked): boolean
   return coveredBy.length > 0 || (!wasBlocked && contains.length > 0);
 }
 
-function printAll(items: readonly Unblocked[], scope: string, output: Output): void {
-  if (items.length === 0) output.text(`no client is blocked${scope}`);
-  for (const item of items) print(item, scope, output);
-}
-
-function print(item: Unblocked, scope: string, output: Output): void {
+/** Prints a success, or returns the problem. */
+function report(item: Unblocked, scope: string, output: Output): CommandProblem[] {
   const { network, wasBlocked, coveredBy, contains } = item;
   const others = coveredBy.length > 0 ? coveredBy : contains;
   const problem =
     coveredBy.length > 0
       ? `${network} is still blocked as part of ${coveredBy.join(' and ')}`
       : `these blocks within ${network} remain: ${contains.join(', ')}`;
-  if (isStillBlocked(item)) {
-    output.error(problem);
-    output.note(`hint: run lvsctl unblock ${others.join(' ')}`);
-    return;
-  }
+  if (isStillBlocked(item))
+    return [{ kind: 'policy', message: problem, hints: [`run lvsctl unblock ${others.join(' ')}`] }];
   if (others.length > 0) output.warn(problem);
   output.text(`${network} is ${wasBlocked ? 'no longer' : 'not'} blocked${scope}`);
+  return [];
 }

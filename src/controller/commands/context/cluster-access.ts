@@ -7,14 +7,14 @@ import { withMoreConnections } from './verification.ts';
 /** @param getDirectors - returns the connections to the directors that are open at the time of a verification */
 export function createClusterAccess(
   { config, targets, connect }: Pick<LoadedCluster, 'config' | 'targets' | 'connect'>,
-  getDirectors: () => Promise<readonly Connection[]>,
+  getDirectors: () => Promise<ReadonlyMap<string, Connection>>,
   signal: AbortSignal | undefined,
 ): WithAccess {
   return async (realservers, work) => {
     const more = targets
       .filter(({ wanted }) => wanted.director === null && (realservers?.includes(wanted.host) ?? true))
       .map(({ connection }) => connection);
-    return withMoreConnections(await getDirectors(), more, connect, (connections) =>
+    return withMoreConnections([...(await getDirectors()).values()], more, connect, (connections) =>
       work({ config, connections, signal }),
     );
   };

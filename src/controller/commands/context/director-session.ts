@@ -5,16 +5,15 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
-import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
-import { createDirectorAgent, type DirectorAgent } from '../../cluster/director-agent.ts';
+import { findReadState, listReadStates } from '../../../model/status/director-view.ts';
+import { toUrgent } from '../../cluster/connect-deadline.ts';
+import type { DirectorAgent } from '../../cluster/director-agent.ts';
 import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
+import { withDirectorPool } from '../../cluster/director-pool.ts';
 import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { createRealserverOpener, type OpenRealserver } from '../../cluster/drain/realserver-sockets.ts';
 import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
-import { createHostFailure } from '../../cluster/host-failure.ts';
 import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
-import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
 import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -87,29 +86,22 @@ export async function withDirectorAgents<Result>(
   work: (directors: DirectorAgents) => Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const watched = await openDirectors(
-    targets.filter(({ wanted }) => wanted.director !== null),
-    withConnectDeadline(connect),
-  );
-  try {
-    const views = await pollDirectors(watched);
-    const absent = views.flatMap((view, index) => toDirectorFailures(view, watched[index]));
-    const states = views.flatMap(({ state }) => (state === null ? [] : [state]));
+  return withDirectorPool(toUrgent({ targets, connect }), async (pool) => {
+    const views = await pool.poll();
+    const absent = pool.listFailures(views).map((failure) => ({ ...failure, knows: false }));
+    const states = listReadStates(views);
     if (states.length === 0) throw createNoDirectorFailure(absent, action);
-    const directors = watched.flatMap(({ connection }) => connection ?? []);
-    const withAccess = createClusterAccess({ config, targets, connect }, async () => directors, signal);
-    const openRealserver = createRealserverOpener(targets, connect, signal);
-    return await work({
+    const isAnswering = ([name]: readonly [string, unknown]): boolean => findReadState(views, name) !== null;
+    const connections = new Map([...pool.connections].filter(isAnswering));
+    return work({
       config,
       states,
-      agents: createAgents(watched, states, signal),
+      agents: new Map([...pool.agents(signal)].filter(isAnswering)),
       absent,
-      withAccess,
-      openRealserver,
+      withAccess: createClusterAccess({ config, targets, connect }, async () => connections, signal),
+      openRealserver: createRealserverOpener(targets, connect, signal),
     });
-  } finally {
-    await closeDirectors(watched);
-  }
+  });
 }
 
 function isUnknownRealserver(config: Config, name: string): boolean {
@@ -130,32 +122,6 @@ export function requireDrainTargets(config: Config, names: Omit<DrainSelection, 
     if (!(error instanceof UnknownNamesError)) throw error;
     throw new Failure(EXIT.badInput, error.message, error.hints, { cause: error });
   }
-}
-
-function toDirectorFailures(
-  { director, state, silence, foreign }: DirectorView,
-  watched: PolledDirector | undefined,
-): DirectorFailure[] {
-  if (state !== null) return [];
-  const reason =
-    foreign === undefined ? (silence ?? 'no response') : `still runs ${foreign.program}, which lvsctl cannot control`;
-  return [{ ...(watched?.failure ?? createHostFailure(director, reason)), knows: false }];
-}
-
-function createAgents(
-  watched: readonly PolledDirector[],
-  states: readonly AgentState[],
-  signal: AbortSignal | undefined,
-): Map<string, DirectorAgent> {
-  const answering = new Set(states.map(({ director }) => director));
-  return new Map(
-    watched.flatMap(({ target, connection }) => {
-      const { host } = target.wanted;
-      return connection === null || !answering.has(host)
-        ? []
-        : [[host, createDirectorAgent(host, connection, signal)] as const];
-    }),
-  );
 }
 
 function createNoDirectorFailure(absent: readonly DirectorFailure[], { verb, ctl }: DirectorAction): Failure {

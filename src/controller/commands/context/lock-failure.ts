@@ -1,8 +1,21 @@
 /** Converts a failure to acquire the cluster lock into an exit code and a message. */
 
+import type { DirectorPool } from '../../cluster/director-pool.ts';
+import type { LockHolder, LockOptions } from '../../cluster/lock.ts';
 import { LockHeldError } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
+
+/** Takes the cluster lock until the pool is closed. `signal` interrupts the wait for it. */
+export function lockDirectors(
+  pool: DirectorPool,
+  holder: LockHolder,
+  options: LockOptions & { readonly signal: AbortSignal },
+): Promise<void> {
+  return pool.lock(holder, options).catch((error: unknown) => {
+    throw toLockFailure(error, options.signal);
+  });
+}
 
 /**
  * Converts an error from acquiring the cluster lock into a Failure with the matching exit code.

@@ -1,5 +1,6 @@
 /** Opens the connections that a cluster verification needs, and prints its result. */
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
@@ -48,6 +49,14 @@ export function printVerification({ findings }: VerificationReport, output: Outp
     if (severity === 'failure')
       for (const hint of new Set(shown.flatMap(({ hints }) => hints))) output.note(`hint: ${hint}`);
   }
+}
+
+/** Returns the problem of a command whose verification has failed. */
+export function listVerificationProblems(report: VerificationReport | null): CommandProblem[] {
+  const failure = report?.findings.find(({ severity }) => severity === 'failure');
+  if (failure === undefined) return [];
+  const { message: why } = failure;
+  return [{ kind: 'failed', message: `the cluster fails its verification: ${why}`, why, hints: [] }];
 }
 
 function printSampleSize(findings: readonly VerificationFinding[], output: Output): void {

@@ -4,7 +4,7 @@
  */
 
 import { Command, Option } from 'commander';
-import { type DrainResult, drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
+import { type DrainResult, drain } from '../../cluster/drain/drain.ts';
 import {
   buildDrainBodies,
   findDrainObjections,
@@ -13,7 +13,8 @@ import {
   TIMEOUT_ACTIONS,
   type TimeoutAction,
 } from '../../cluster/drain/drain-plan.ts';
-import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
@@ -26,7 +27,7 @@ import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { parseDurationOption } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
-import { buildDrainDocument, printDirectorFailures, printDrainResult } from './render.ts';
+import { buildDrainDocument, listDirectorProblems, reportDrainResult } from './render.ts';
 
 interface DrainCommandOptions extends ClusterOptions {
   readonly service?: string[];
@@ -123,10 +124,10 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
   const abortController = new AbortController();
   const request = { verb: 'drain', names, services: options.service ?? null } as const;
   const work = async (session: DirectorSession): Promise<number> => {
-    const { config, subjects, states, absent } = session;
+    const { config, subjects, states } = session;
     enforceObjections(findDrainObjections(config, states, subjects), options.force ?? false, output);
-    for (const caution of findDrainWarnings(config, subjects)) output.warn(caution);
     const isWaiting = options.wait === true || durations.timeoutMs !== null || options.onTimeout !== undefined;
+    for (const caution of findDrainWarnings(config, subjects)) output.warn(caution);
     const waitMs = isWaiting ? (durations.timeoutMs ?? getDrainTimeout(config, subjects)) : null;
     const { realservers, failures, warnings } = await executeDrain(
       session,
@@ -134,14 +135,13 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
       output,
       abortController,
     );
-    const all = [...absent, ...failures];
-    const unreachable = all.map(({ host }) => host);
-    for (const realserver of realservers)
-      printDrainResult(output, realserver, waitMs, unreachable, buildScopeArgs(options));
+    const unconfirmed = failures.map(({ host }) => host);
+    const problems = realservers.flatMap((own) =>
+      reportDrainResult(output, own, waitMs, unconfirmed, buildScopeArgs(options)),
+    );
     for (const warning of warnings) output.warn(warning);
-    printDirectorFailures(output, all, states);
-    output.document(buildDrainDocument(config.cluster, states, { realservers, failures: all, warnings }));
-    return toExitCode([...all.map(({ kind }) => kind), ...realservers.map(getDrainOutcome)]);
+    const document = buildDrainDocument(config.cluster, states, { realservers, failures, warnings });
+    return finishCommand(output, [...problems, ...listDirectorProblems(failures, states)], document);
   };
   return await withDirectors(options, request, work, abortController.signal);
 }
@@ -170,7 +170,7 @@ interface DrainSettings {
 }
 
 async function executeDrain(
-  { config, subjects, states, agents, openRealserver }: DirectorSession,
+  { config, subjects, states, agents, absent, openRealserver }: DirectorSession,
   { reason, forMs, waitMs, onTimeout }: DrainSettings,
   output: Output,
   abortController: AbortController,
@@ -181,6 +181,8 @@ async function executeDrain(
     output.warn(
       `the existing drain of ${realservers.join(' and ')} still expires at ${new Date(until ?? 0).toISOString()}`,
     );
+  // The result names these directors too, but it can be minutes away.
+  if (waitMs !== null) for (const { message } of absent) output.warn(message);
   const progress = createProgress(output);
   const interrupt = handleInterrupts(() => progress.line('stopping; drained realservers stay drained'));
   interrupt.signal.addEventListener('abort', () => abortController.abort());
@@ -192,6 +194,7 @@ async function executeDrain(
       openRealserver,
       note: progress.line,
       directors: agents,
+      absent,
       owner: getOperatorId(),
       config,
       requests: orders,
@@ -206,11 +209,4 @@ async function executeDrain(
     progress.end();
     interrupt.end();
   }
-}
-
-function getDrainOutcome({ outcome }: RealserverDrainResult): Outcome {
-  if (outcome === 'interrupted') return 'interrupted';
-  // The outcome `unknown` means that no director responds. It needs no exit code here, because each failed director
-  // already sets one.
-  return outcome === 'timeout' || outcome === 'ended' ? 'policy' : 'done';
 }

@@ -8,93 +8,89 @@ import { formatClients } from '../../cluster/drain/drain-messages.ts';
 import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';
 import type { RealserverUndrainResult, UndrainResult } from '../../cluster/drain/undrain.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
 /**
- * Prints the result of `lvsctl drain`.
+ * Prints what `lvsctl drain` has achieved for a realserver.
  * @param waitMs - the wait timeout, or null without --wait
- * @param unreachable - directors whose state is unknown
+ * @param unconfirmed - directors whose state is unknown
  * @param scopeArgs - options to add to each suggested command, so that it acts on the same cluster and services
+ * @returns what it has not achieved
  */
-export function printDrainResult(
+export function reportDrainResult(
   output: Output,
   drained: RealserverDrainResult,
   waitMs: number | null,
-  unreachable: readonly string[],
+  unconfirmed: readonly string[],
   scopeArgs: readonly string[] = [],
-): void {
+): CommandProblem[] {
   const { realserver, outcome, seconds, left } = drained;
   const remaining = drained.connections ? formatClients(drained) : formatRemaining(left);
   const args = [realserver, ...scopeArgs].map(quote).join(' ');
-  const waitCommand = `lvsctl drain ${args} --wait`;
-  const undrainCommand = `lvsctl undrain ${args}`;
+  const commands = `run lvsctl drain ${args} --wait; to return it to service, run lvsctl undrain ${args}`;
+  const waitHint = `to keep waiting, ${commands}`;
+  const interrupted: CommandProblem = {
+    kind: 'interrupted',
+    message: `${realserver} stays drained; remaining: ${remaining}`,
+    hints: [waitHint],
+  };
   switch (outcome) {
     case 'drained':
-      output.text(
-        `${realserver} is drained${formatDrainScope(drained, unreachable)}; remaining connections: ${remaining}`,
-      );
-      output.note(
-        `hint: to wait until it is empty, run ${waitCommand}; to return it to service, run ${undrainCommand}`,
-      );
-      break;
+      output.text(`${realserver} is drained and gets no new connections; remaining connections: ${remaining}`);
+      output.note(`hint: to wait until it is empty, ${commands}`);
+      return [];
     case 'empty':
-      output.text(`${realserver} is drained and empty after ${seconds} s${formatEmptyScope(drained, unreachable)}`);
-      break;
+      output.text(`${realserver} is drained and empty after ${seconds} s`);
+      return [];
     case 'continued':
       output.text(`${realserver} is drained, with ${remaining} left after ${formatDuration(waitMs ?? 0)}`);
-      break;
-    case 'timeout':
-      output.error(
-        `${realserver} is not empty after ${formatDuration(waitMs ?? 0)} and stays drained; remaining: ${remaining}`,
-      );
-      output.note('hint: for connections that never end, add --on-timeout continue, or set drain.on_timeout: continue');
-      output.note(`hint: to keep waiting, run ${waitCommand}; to return it to service, run ${undrainCommand}`);
-      break;
+      return [];
+    case 'timeout': {
+      const message = `${realserver} is not empty after ${formatDuration(waitMs ?? 0)} and stays drained; remaining: ${remaining}`;
+      const hint = 'for connections that never end, add --on-timeout continue, or set drain.on_timeout: continue';
+      return [{ kind: 'policy', message, hints: [hint, waitHint] }];
+    }
     case 'interrupted':
-      output.warn(`${realserver} stays drained; remaining: ${remaining}`);
-      output.note(`hint: to keep waiting, run ${waitCommand}; to return it to service, run ${undrainCommand}`);
-      break;
-    case 'ended':
-      output.error(`${realserver} is no longer drained: the drain was removed or has expired; remaining: ${remaining}`);
-      break;
-    case 'unknown':
-      output.error(`cannot check whether ${realserver} is empty: all directors have stopped responding`);
-      break;
+      return [interrupted];
+    case 'ended': {
+      const message = `${realserver} is no longer drained: the drain was removed or has expired; remaining: ${remaining}`;
+      return [{ kind: 'policy', message, hints: [] }];
+    }
+    case 'unknown': {
+      // Only a second Ctrl-C ends connections without a failure of their directors.
+      if (unconfirmed.length === 0) return [interrupted];
+      // Each of the unconfirmed directors has its own problem.
+      const reached = left.map(({ director }) => director).filter((name) => !unconfirmed.includes(name));
+      if (reached.length === 0) output.warn(`no director can tell whether ${realserver} is drained`);
+      else
+        output.text(
+          `${realserver} is drained on ${reached.join(' and ')}, but may still get new connections from ${unconfirmed.join(' and ')}; remaining connections: ${remaining}`,
+        );
+      return [];
+    }
   }
 }
 
-function formatDrainScope({ left }: RealserverDrainResult, unreachable: readonly string[]): string {
-  if (unreachable.length === 0) return ' and gets no new connections';
-  const reached = left.map(({ director }) => director).join(' and ');
-  return ` on ${reached}, but may still get new connections from ${unreachable.join(' and ')}`;
-}
-
-function formatEmptyScope({ left }: RealserverDrainResult, unreachable: readonly string[]): string {
-  if (unreachable.length === 0) return '';
-  const reached = left.map(({ director }) => director).join(' and ');
-  return ` on ${reached}; its connections on ${unreachable.join(' and ')} are unknown`;
-}
-
 /**
- * Prints an error and hints for each director on which a change, such as a drain, has failed.
+ * Returns a problem for each director on which a change, such as a drain, has failed.
  * @param states - states of the directors that responded
  * @param ctl - the arguments with which `lvs-agent ctl` makes the same change, or null if it cannot
  */
-export function printDirectorFailures(
-  output: Output,
+export function listDirectorProblems(
   failures: readonly DirectorFailure[],
   states: readonly AgentState[],
   verb = 'drain',
   ctl: string | null = `${verb} REALSERVER`,
-): void {
+): CommandProblem[] {
   const failed = new Set(failures.map(({ host }) => host));
   const updated = states.filter(({ director }) => !failed.has(director));
-  for (const { host, message, hints, knows, isUnsupported } of failures) {
-    output.error(knows ? message : `${host} has NOT confirmed the ${verb}: ${message}`);
-    for (const hint of hints) output.note(`hint: ${hint}`);
-    if (!knows && !isUnsupported) output.note(`hint: ${formatRecoveryHint(host, updated, verb, ctl)}`);
-  }
+  return failures.map(({ host, kind, message, hints, knows, isUnsupported }) => ({
+    kind,
+    message: knows ? message : `${host} has NOT confirmed the ${verb}: ${message}`,
+    hints: knows || isUnsupported ? hints : [...hints, formatRecoveryHint(host, updated, verb, ctl)],
+  }));
 }
 
 /**

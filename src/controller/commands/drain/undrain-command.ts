@@ -3,14 +3,15 @@
 import { Command } from 'commander';
 import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
 import { undrain } from '../../cluster/drain/undrain.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { withDirectors } from '../context/director-session.ts';
 import type { ClusterOptions } from '../context/load-cluster.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
-import { buildUndrainDocument, printDirectorFailures, printUndrainResult } from './render.ts';
+import { buildUndrainDocument, listDirectorProblems, printUndrainResult } from './render.ts';
 
 interface UndrainCommandOptions extends ClusterOptions {
   readonly service?: string[];
@@ -65,9 +66,8 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
       for (const { realserver } of idle)
         output.text(`${realserver} is not drained${absent.length > 0 ? ' on the directors that responded' : ''}`);
       for (const warning of result.warnings) output.warn(warning);
-      printDirectorFailures(output, failures, states, 'undrain');
-      output.document(buildUndrainDocument(config.cluster, states, { ...result, failures }, idle));
-      return toExitCode(failures.map(({ kind }) => kind));
+      const document = buildUndrainDocument(config.cluster, states, { ...result, failures }, idle);
+      return finishCommand(output, listDirectorProblems(failures, states, 'undrain'), document);
     },
   );
 }

@@ -6,9 +6,11 @@
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
-import { createDirectorAgent } from '../../cluster/director-agent.ts';
+import type { DirectorAgent } from '../../cluster/director-agent.ts';
+import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
+import { listHandOverAddresses } from '../../cluster/failover/failover-move.ts';
 import {
   type FailoverPlan,
   FailoverRefusedError,
@@ -19,20 +21,23 @@ import {
 } from '../../cluster/failover/failover-plan.ts';
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/hand-over-result.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
-import { acquireLock } from '../../cluster/lock.ts';
-import { closeDirectors, openDirectors, type PolledDirector, pollDirectors } from '../../cluster/poll-directors.ts';
+import type { HostFailure } from '../../cluster/host-failure.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
-import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
-import { createProgress } from '../../output/progress.ts';
+import { createProgress, isLive } from '../../output/progress.ts';
+import { throttleProgress } from '../../output/progress-throttle.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
+import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
-import { toLockFailure } from '../context/lock-failure.ts';
+import { lockDirectors } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
-import { printVerification, withMoreConnections } from '../context/verification.ts';
-import { buildFailoverDocument, printHandOverResult } from './render.ts';
+import { listVerificationProblems, printVerification } from '../context/verification.ts';
+import { buildFailoverDocument, listHandOverProblems, printHandOverResult } from './render.ts';
 
 interface FailoverOptions extends ClusterOptions {
   readonly to?: string;
@@ -102,25 +107,27 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
   const { config, targets, connect } = await openCluster(options, { needsSecrets: false });
   const request = { instance, to: options.to ?? null, back: options.back ?? false, force: options.force ?? false };
   await translatePlanErrors(() => validateFailoverRequest(config, request));
-  const directors = targets.filter(({ wanted }) => wanted.director !== null);
-  const polledDirectors = await openDirectors(directors, connect);
-  try {
-    for (const { failure } of polledDirectors) if (failure !== null) throw createUnreachableFailure(failure);
-    const open = polledDirectors.flatMap(({ connection }) => connection ?? []);
-    const realservers = targets.flatMap(({ wanted, connection }) => (wanted.director === null ? [connection] : []));
-    return await withMoreConnections(open, realservers, connect, (connections) =>
-      withFailoverLock(config, polledDirectors, output, (stopping) =>
-        moveRoles({ config, connections }, polledDirectors, request, { output, stopping, ...limits }),
-      ),
+  return withDirectorPool({ targets, connect }, async (pool) => {
+    for (const failure of pool.unconnected) throw createUnreachableFailure(failure);
+    const interrupt = handleInterrupts(() =>
+      output.note('stopping after the current hand-over; the agents will finish syncing its connections on their own'),
     );
-  } finally {
-    await closeDirectors(polledDirectors);
-  }
+    try {
+      await lockDirectors(pool, createLockHolder(`failover of ${config.cluster}`), {
+        signal: interrupt.first,
+        onWait: (host, why) => output.note(`${host}: ${why}`),
+      });
+      const withAccess = createClusterAccess({ config, targets, connect }, async () => pool.connections, undefined);
+      const context = { output, stopping: interrupt.stopping, ...limits };
+      return await withAccess(null, (access) => moveRoles(access, pool, request, context));
+    } finally {
+      interrupt.end();
+    }
+  });
 }
 
-function createUnreachableFailure({ kind, message, hints }: NonNullable<PolledDirector['failure']>): Failure {
-  const code = kind === 'refused' ? EXIT.accessDenied : kind === 'unreachable' ? EXIT.unreachable : EXIT.failed;
-  return new Failure(code, `failover requires all directors to be reachable: ${message}`, [
+function createUnreachableFailure({ kind, message, hints }: HostFailure): Failure {
+  return new Failure(toExitCode([kind]), `failover requires all directors to be reachable: ${message}`, [
     ...hints,
     'or log in to the MASTER and run: lvs-agent ctl failover INSTANCE',
   ]);
@@ -144,55 +151,33 @@ function parseFailoverLimits({ wait, timeout, allowLoss, yes, to, back }: Failov
   return { waitMs: wait ? waitMs : 0, allowLoss: count ?? (yes ? Number.POSITIVE_INFINITY : null) };
 }
 
-async function withFailoverLock<Result>(
-  { cluster }: Config,
-  polledDirectors: readonly PolledDirector[],
-  output: Output,
-  work: (stopping: () => boolean) => Promise<Result>,
-): Promise<Result> {
-  const interrupt = handleInterrupts(() =>
-    output.note('stopping after the current hand-over; the agents will finish syncing its connections on their own'),
-  );
-  const connections = polledDirectors.flatMap(({ connection }) => connection ?? []);
-  const lock = await acquireLock(connections, createLockHolder(`failover of ${cluster}`), {
-    signal: interrupt.first,
-    onWait: (host, why) => output.note(`${host}: ${why}`),
-  }).catch((error: unknown) => {
-    interrupt.end();
-    throw toLockFailure(error, interrupt.first);
-  });
-  try {
-    return await work(interrupt.stopping);
-  } finally {
-    interrupt.end();
-    await lock.release();
-  }
-}
-
 /** Plans the moves, carries them out and verifies the cluster. Returns the exit code. */
 async function moveRoles(
   access: ClusterAccess,
-  polledDirectors: readonly PolledDirector[],
+  pool: DirectorPool,
   request: FailoverRequest,
   context: HandOverContext,
 ): Promise<number> {
   const { config } = access;
   const { output, stopping } = context;
-  const views = await pollDirectors(polledDirectors);
+  const views = await pool.poll();
   const plan = await translatePlanErrors(async () => {
     const planned = planFailover(config, views, request);
     if (!request.force) await requireWorkingPaths(access, views, planned.moves);
     return planned;
   });
-  const done = await handOverAll(config, polledDirectors, plan, context);
+  const done = await handOverAll(config, pool.agents(), plan, context);
   for (const note of plan.notes) output.text(note);
   const moved = done.flatMap(({ move, result }) => (result.outcome === 'done' ? [move] : []));
   const verification = stopping() ? null : await verifyFailover(access, views, moved);
   if (verification !== null) printVerification(verification, output);
-  output.document(buildFailoverDocument(config.cluster, plan, done, verification));
-  const outcomes = done.map(({ result }) => getHandOverOutcome(result));
-  if (verification === null) return toExitCode([...outcomes, 'interrupted']);
-  return toExitCode([...outcomes, verification.passed ? 'done' : 'failed']);
+  const problems = [
+    ...listVerificationProblems(verification),
+    ...done.flatMap(({ move, result }) => listHandOverProblems(move, result)),
+  ];
+  if (verification === null)
+    problems.push({ kind: 'interrupted', message: 'interrupted before the verification', hints: [] });
+  return finishCommand(output, problems, buildFailoverDocument(config.cluster, plan, done, verification));
 }
 
 async function translatePlanErrors<Result>(work: () => Result | Promise<Result>): Promise<Result> {
@@ -216,15 +201,10 @@ interface HandOverContext extends FailoverLimits {
 /** Runs the moves in order, and stops at the first one that does not succeed. */
 async function handOverAll(
   config: Config,
-  polledDirectors: readonly PolledDirector[],
+  agents: ReadonlyMap<string, DirectorAgent>,
   { moves }: FailoverPlan,
   { output, stopping, waitMs, allowLoss }: HandOverContext,
 ): Promise<CompletedHandOver[]> {
-  const agents = new Map(
-    polledDirectors.flatMap(({ target, connection }) =>
-      connection === null ? [] : [[target.wanted.host, createDirectorAgent(target.wanted.host, connection)] as const],
-    ),
-  );
   const done: CompletedHandOver[] = [];
   for (const move of moves) {
     if (stopping()) break;
@@ -239,25 +219,25 @@ async function handOverAll(
         ))
       );
     };
-    const oldAddresses =
-      config.directors.find(({ name }) => name === move.from)?.dips.map(({ address }) => address) ?? [];
     const result = await handOver({
       move,
       directors: agents,
-      oldAddresses,
+      ...listHandOverAddresses(config, move),
       waitMs,
       mayLose,
       stopping,
-      doing: (director, what) => progress.doing(director, what),
-    }).finally(() => progress.end());
+      doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
+    })
+      .catch((error: unknown) => describeBrokenHandOver(move, error))
+      .finally(() => progress.end());
     done.push({ move, result });
     printHandOverResult(output, move, result);
-    if (getHandOverOutcome(result) !== 'done') break;
+    if (listHandOverProblems(move, result).length > 0) break;
   }
   return done;
 }
 
-function getHandOverOutcome(result: HandOverResult): Outcome {
-  if (result.outcome === 'failed') return 'failed';
-  return result.outcome === 'refused' || (result.left ?? 0) > 0 || result.resyncing ? 'policy' : 'done';
+function describeBrokenHandOver({ from, to }: FailoverMove, error: unknown): HandOverResult {
+  const { message } = toHostFailure(from, error);
+  return { outcome: 'failed', message: `${message}; lvsctl status shows whether ${from} or ${to} is MASTER now` };
 }

@@ -6,32 +6,31 @@ import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
 import type { FailoverPlan } from '../../cluster/failover/failover-plan.ts';
 import {
   describeUncounted,
+  describeUnfinished,
   formatConnectionCount,
   type HandOverResult,
   listCaveats,
 } from '../../cluster/failover/hand-over-result.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 
+export function listHandOverProblems(move: FailoverMove, result: HandOverResult): CommandProblem[] {
+  const { instances, from, to } = move;
+  if (result.outcome === 'failed') return [{ kind: 'failed', message: result.message, hints: [] }];
+  if (result.outcome === 'refused') {
+    const message = `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(result.lost, result.estimated)} not synced to ${to} would be lost`;
+    const hint = `retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${result.lost}`;
+    return [{ kind: 'policy', message, hints: [hint] }];
+  }
+  const unfinished = describeUnfinished(move, result);
+  return unfinished === null
+    ? []
+    : [{ kind: 'policy', message: `${from} must keep running: ${unfinished}`, hints: [] }];
+}
+
+/** Prints what a hand-over has changed. */
 export function printHandOverResult(output: Output, move: FailoverMove, result: HandOverResult): void {
-  if (result.outcome === 'failed') output.error(result.message);
-  else if (result.outcome === 'refused') printRefusal(output, move, result);
-  else printSuccess(output, move, result);
-}
-
-function printRefusal(
-  output: Output,
-  { instances, from, to }: FailoverMove,
-  { lost, estimated }: Extract<HandOverResult, { outcome: 'refused' }>,
-): void {
-  output.error(
-    `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(lost, estimated)} not synced to ${to} would be lost`,
-  );
-  output.note(
-    `hint: retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${lost}`,
-  );
-}
-
-function printSuccess(output: Output, move: FailoverMove, result: Extract<HandOverResult, { outcome: 'done' }>): void {
+  if (result.outcome !== 'done') return;
   const { seconds, left, lost, estimated, uncounted, resyncing } = result;
   const caveats = listCaveats(move, result);
   const names = formatInstanceNames(move.instances);

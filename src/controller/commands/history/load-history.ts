@@ -1,13 +1,13 @@
 /** Reads the history from the directors, for `lvsctl history` and `lvsctl rollback`. */
 import { dirname, resolve } from 'node:path';
-import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
+import { toUrgent } from '../../cluster/connect-deadline.ts';
+import { withDirectorPool } from '../../cluster/director-pool.ts';
 import { buildHistory, getEntryLabel } from '../../cluster/history/cluster-history.ts';
 import { HISTORY_FOLDER, readFullRecords } from '../../cluster/history/director-records.ts';
 import type { HistoryEntry } from '../../cluster/history/history-entry.ts';
 import { type LocalTopology, type RestoredTopology, restoreTopology } from '../../cluster/history/restore-topology.ts';
 import { type ClusterHistory, isEntryLabel, type Selection } from '../../cluster/history/select-entry.ts';
-import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
-import { closeDirectors, openDirectors } from '../../cluster/poll-directors.ts';
+import type { HostFailure } from '../../cluster/host-failure.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
@@ -30,29 +30,18 @@ export async function loadHistory(options: ClusterOptions, output: Output): Prom
     { ...options, limit: undefined },
     { topology, isReadOnly: true, needsSecrets: false },
   );
-  const opened = await openDirectors(
-    targets.filter(({ wanted }) => wanted.director !== null),
-    withConnectDeadline(connect),
+  const results = await withDirectorPool(toUrgent({ targets, connect }), (pool) =>
+    pool.each((connection, director) => readFullRecords(director, connection, sha256Hex)),
   );
-  try {
-    const results = await Promise.all(
-      opened.map(async ({ target: { wanted }, connection, failure }) => {
-        if (connection === null) return failure;
-        return readFullRecords(wanted.host, connection, sha256Hex).catch((error) => toHostFailure(wanted.host, error));
-      }),
-    );
-    const directors = results.filter((result) => result !== null && 'entries' in result);
-    const failures = results.filter((result) => result !== null && 'kind' in result);
-    if (directors.length === 0) throw createNoDirectorFailure(failures);
-    for (const { message } of failures) output.warn(`the history can be incomplete: ${message}`);
-    for (const { director, unreadable } of directors)
-      for (const { file, problem } of unreadable)
-        output.warn(`${director}: ${HISTORY_FOLDER}/${file} is ignored and kept: ${problem}`);
-    const local = { ...topology, folder: dirname(resolve(getTopologyPath(options))) };
-    return { local, entries: buildHistory(directors), directors, failures };
-  } finally {
-    await closeDirectors(opened);
-  }
+  const directors = results.filter((result) => 'entries' in result);
+  const failures = results.filter((result) => 'kind' in result);
+  if (directors.length === 0) throw createNoDirectorFailure(failures);
+  for (const { message } of failures) output.warn(`the history can be incomplete: ${message}`);
+  for (const { director, unreadable } of directors)
+    for (const { file, problem } of unreadable)
+      output.warn(`${director}: ${HISTORY_FOLDER}/${file} is ignored and kept: ${problem}`);
+  const local = { ...topology, folder: dirname(resolve(getTopologyPath(options))) };
+  return { local, entries: buildHistory(directors), directors, failures };
 }
 
 function createNoDirectorFailure(failures: readonly HostFailure[]): Failure {

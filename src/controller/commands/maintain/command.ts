@@ -1,23 +1,25 @@
 /** `lvsctl maintain`: drains hosts in batches, runs a command or playbook on them, and returns them to service. */
 
 import { Command, Option } from 'commander';
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type BatchSize, parseSerial } from '../../cluster/batch-size.ts';
+import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { TIMEOUT_ACTIONS, type TimeoutAction, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
 import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
-import type { LockHolder } from '../../cluster/lock.ts';
+import { FatalHostError } from '../../cluster/host-failure.ts';
 import {
   type MaintainedHost,
   previewBatches,
   selectMaintenanceHosts,
   sortForMaintenance,
 } from '../../cluster/maintenance/batches.ts';
-import { fetchAllStates, SshDirectorConnections } from '../../cluster/maintenance/director-connections.ts';
+import { fetchAllStates } from '../../cluster/maintenance/director-connections.ts';
+import type { MaintenanceReporter } from '../../cluster/maintenance/maintenance-options.ts';
 import { createMaintenanceVerifier } from '../../cluster/maintenance/maintenance-verifier.ts';
-import { type MaintenanceReporter, maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
-import { findMaintenanceWithdrawals } from '../../cluster/maintenance/withdraw-for-maintenance.ts';
+import { maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
@@ -26,20 +28,13 @@ import { createHostsProgress } from '../../tui/host-progress-table.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
-import { toLockFailure } from '../context/lock-failure.ts';
+import { lockDirectors, toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { parseDurationOption } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { refuseNestedMaintenance } from './local-task.ts';
-import {
-  buildMaintenanceDocument,
-  formatDryRun,
-  getMaintenanceOutcomes,
-  printLeftoverDrains,
-  printLeftoverWithdrawals,
-  printMaintenanceResult,
-} from './render.ts';
+import { finishMaintenance, formatDryRun, printLeftoverDrains } from './render.ts';
 import { createWork, type WorkOptions } from './task-from-options.ts';
 
 interface MaintainOptions extends WorkOptions {
@@ -67,8 +62,8 @@ No new batch starts after more than --max-fail hosts have failed, for any reason
 stays drained and is reported. Ctrl-C finishes and undrains the current batch; a second Ctrl-C stops immediately.
 
 The command keeps running on the host if lvsctl or its connection dies. Run the same lvsctl maintain to resume:
-it skips finished hosts (unless you use --again), waits for commands that are still running, and undrains the hosts.
-lvsctl status shows the hosts that are still drained.
+it waits for commands that are still running, and does not repeat those that succeeded (unless you use --again).
+Every host is tested again, and only one that passes is undrained. lvsctl status shows the hosts that are still drained.
 
 A --local command gets the hosts of the batch in $LVS_HOSTS, separated by commas. It has no terminal, and its output
 goes to stderr. If it fails, all hosts of the batch stay drained. A timeout or a second Ctrl-C ends it.
@@ -184,48 +179,54 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     // With --json, the progress display prints nothing.
     onOutput: (line) => (output.json ? output.note(`local| ${line}`) : progress.line(`local| ${line}`)),
   });
-  const directors = cluster.targets.filter((target) => target.wanted.director !== null);
-  const directorConnections = new SshDirectorConnections(directors, cluster.connect);
   const progress = createProgress(output, { live: createHostsProgress });
   const interrupt = handleInterrupts(() =>
     progress.line('stopping after the current batch is back in service; press Ctrl-C again to stop immediately'),
   );
-  try {
-    await directorConnections.open();
-    if (!options.check) await acquireLock(directorConnections, holder, interrupt.first, progress.doing);
-    const states = await fetchAllStates(directorConnections, SYSTEM_POLL_CLOCK);
-    const leftoverDrains = findMaintenanceDrains(states);
-    printLeftoverDrains(output, leftoverDrains, hosts);
+  const { first, signal, stopping } = interrupt;
+  const reporter = createReporter(output, progress);
+  const workOn = async (connections: DirectorPool): Promise<number> => {
+    // An unreachable director might still send traffic to a host under maintenance.
+    for (const failure of connections.unconnected) throw new FatalHostError(failure);
+    if (!options.check) await lockDirectors(connections, holder, { signal: first, onWait: progress.doing });
+    const states = await fetchAllStates({
+      connections,
+      doing: reporter.doing,
+      stopping,
+      time: SYSTEM_POLL_CLOCK,
+    }).catch((error: unknown) => {
+      throw toLockFailure(error, first);
+    });
+    printLeftoverDrains(output, findMaintenanceDrains(states), hosts);
     if (options.check)
       return printDryRun(cluster, sortForMaintenance(hosts, states), states, { ...settings, what: work.what }, output);
     if (options.again) await work.forget(hostNames);
-    const withAccess = createClusterAccess(cluster, () => directorConnections.list(), interrupt.signal);
+    const withAccess = createClusterAccess(
+      cluster,
+      () => connections.views().then(() => connections.connections),
+      signal,
+    );
     const end = await maintain({
       config: cluster.config,
       hosts,
-      connections: directorConnections,
+      connections,
       work,
       verifier: createMaintenanceVerifier(withAccess),
       owner: getOperatorId(),
       time: SYSTEM_POLL_CLOCK,
       ...settings,
-      openRealserver: createRealserverOpener(cluster.targets, cluster.connect, interrupt.signal),
-      reporter: createReporter(output, progress),
-      stopping: interrupt.stopping,
-      signal: interrupt.signal,
+      openRealserver: createRealserverOpener(cluster.targets, cluster.connect, signal),
+      reporter,
+      stopping,
+      signal,
     });
     progress.end();
-    const statesAfter = (await directorConnections.views()).flatMap(({ state }) => state ?? []);
-    const [drained, withdrawn] = [findMaintenanceDrains(statesAfter), findMaintenanceWithdrawals(statesAfter)];
-    printMaintenanceResult(output, end, drained);
-    printLeftoverWithdrawals(output, withdrawn);
-    output.document({ ...buildMaintenanceDocument(cluster.config.cluster, end, drained), withdrawn });
-    return toExitCode(getMaintenanceOutcomes(end));
-  } finally {
+    return finishMaintenance(output, cluster.config.cluster, end);
+  };
+  return withDirectorPool(cluster, workOn).finally(() => {
     progress.end();
     interrupt.end();
-    await directorConnections.close();
-  }
+  });
 }
 
 function translateUnknownNames<Result>(find: () => Result): Result {
@@ -235,17 +236,6 @@ function translateUnknownNames<Result>(find: () => Result): Result {
     if (!(error instanceof UnknownNamesError)) throw error;
     throw new Failure(EXIT.badInput, error.message, error.hints, { cause: error });
   }
-}
-
-async function acquireLock(
-  directorConnections: SshDirectorConnections,
-  holder: LockHolder,
-  signal: AbortSignal,
-  onWait: (host: string, why: string) => void,
-) {
-  await directorConnections.lock(holder, { signal, onWait }).catch((error: unknown) => {
-    throw toLockFailure(error, signal);
-  });
 }
 
 /**
@@ -269,7 +259,7 @@ function createReporter(output: Output, progress: ReturnType<typeof createProgre
 function printDryRun(
   { config }: LoadedCluster,
   hosts: readonly MaintainedHost[],
-  states: Awaited<ReturnType<typeof fetchAllStates>>,
+  states: readonly AgentState[],
   { what, serial }: MaintainSettings & { readonly what: string },
   output: Output,
 ): number {

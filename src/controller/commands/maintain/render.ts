@@ -2,12 +2,14 @@
 
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
+import type { Leftovers } from '../../cluster/maintenance/host-life-cycle.ts';
 import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/rolling-maintenance.ts';
-import type { MaintenanceWithdrawal } from '../../cluster/maintenance/withdraw-for-maintenance.ts';
-import type { Outcome } from '../../output/exit-code.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import type { ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
-import { printVerification } from '../context/verification.ts';
+import { listVerificationProblems, printVerification } from '../context/verification.ts';
 
 export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
   const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);
@@ -35,16 +37,6 @@ export function printLeftoverDrains(
   }
 }
 
-/** Reports the directors that are still withdrawn at the end of a run, also by an earlier run. */
-export function printLeftoverWithdrawals(output: Output, withdrawn: readonly MaintenanceWithdrawal[]): void {
-  for (const { director, owner } of withdrawn) {
-    output.warn(`${director} stays withdrawn (by ${owner})`);
-    output.note(
-      `hint: run the same lvsctl maintain to resume, or lvsctl announce ${director} to return it to service as it is`,
-    );
-  }
-}
-
 function formatLeftoverDrain({ realserver, owner, since, reason }: OverrideState): string {
   return `${realserver} is still drained by an earlier run (${owner}, ${formatUtcTime(since)} UTC, ${reason})`;
 }
@@ -53,34 +45,33 @@ function formatUtcTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-export function printMaintenanceResult(
-  output: Output,
-  end: MaintenanceResult,
-  drained: readonly OverrideState[],
-): void {
+/** Prints the end of a run as text or JSON, and returns its exit code. */
+export function finishMaintenance(output: Output, cluster: string, end: MaintenanceResult): ExitCode {
   output.text(formatRecap([...end.hosts.map(toHostRecap), ...end.notBegun.map(toSkippedRecap)], output.style));
-  for (const { failure } of end.hosts) {
-    if (failure === null) continue;
-    output.error(failure.message);
-    for (const hint of failure.hints) output.note(`hint: ${hint}`);
-  }
-  const { stop, notBegun, verification } = end;
-  if (verification !== null) printVerification(verification, output);
-  if (stop !== null) {
-    output.error(`stopped: ${stop.why}${notBegun.length > 0 ? `; not started on ${notBegun.join(', ')}` : ''}`);
-    for (const hint of stop.hints) output.note(`hint: ${hint}`);
-  }
-  for (const { realserver, owner } of drained) {
-    output.warn(`${realserver} stays drained (by ${owner})`);
+  if (end.verification !== null) printVerification(end.verification, output);
+  printLeftovers(output, end);
+  return finishCommand(output, listMaintenanceProblems(end), buildMaintenanceDocument(cluster, end));
+}
+
+function printLeftovers(output: Output, { drained, withdrawn, moved, unread }: Leftovers): void {
+  const names = unread.map(({ director }) => director).join(', ');
+  const [verb, caveat] = unread.length === 0 ? ['stays', ''] : ['may stay', `; ${names} could not be read`];
+  const print = (host: string, state: string, owner: string, command: string): void => {
+    output.warn(`${host} ${verb} ${state} (by ${owner})${caveat}`);
     output.note(
-      `hint: run the same lvsctl maintain to resume, or lvsctl undrain ${realserver} to return it to service as it is`,
+      `hint: run the same lvsctl maintain to resume, or lvsctl ${command} ${host} to return it to service as it is`,
     );
-  }
+  };
+  if (moved.length > 0)
+    output.note('hint: to move the MASTER roles to their preferred directors, run lvsctl failover --back');
+  for (const { realserver, owner } of drained) print(realserver, 'drained', owner, 'undrain');
+  for (const { director, owner } of withdrawn) print(director, 'withdrawn', owner, 'announce');
 }
 
 const ZERO_COUNTS = { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 };
 
-function toHostRecap({ host, outcome, failure }: HostMaintenanceResult) {
+function toHostRecap({ host, outcome, failure, skipped }: HostMaintenanceResult) {
+  if (skipped) return { ...toSkippedRecap(host), ok: 1 };
   if (outcome === 'done') return { ...ZERO_COUNTS, host, ok: 1, changed: 1 };
   const isUnreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';
   return { ...ZERO_COUNTS, host, ...(isUnreachable ? { unreachable: 1 } : { failed: 1 }) };
@@ -90,36 +81,37 @@ function toSkippedRecap(host: string) {
   return { ...ZERO_COUNTS, host, skipped: 1 };
 }
 
-export function getMaintenanceOutcomes({ hosts, stop, verification }: MaintenanceResult): Outcome[] {
-  const each = hosts.map(({ outcome, failure }): Outcome => {
-    if (outcome === 'unhealthy') return 'policy';
-    return failure?.kind ?? 'done';
-  });
-  if (stop !== null) return [...each, stop.kind];
-  return verification?.passed === false && each.every((outcome) => outcome === 'done') ? ['failed'] : each;
+function listMaintenanceProblems({ hosts, notBegun, stop, verification }: MaintenanceResult): CommandProblem[] {
+  const failures = hosts.flatMap(({ outcome, failure }): CommandProblem[] =>
+    failure === null ? [] : [{ ...failure, kind: outcome === 'unhealthy' ? 'policy' : failure.kind }],
+  );
+  if (stop === null) return failures.length > 0 ? failures : listVerificationProblems(verification);
+  const rest = notBegun.length > 0 ? `; not started on ${notBegun.join(', ')}` : '';
+  return [...failures, { ...stop, message: `stopped: ${stop.why}${rest}` }];
 }
 
-export function buildMaintenanceDocument(
+function buildMaintenanceDocument(
   cluster: string,
-  { hosts, notBegun, stop, verification }: MaintenanceResult,
-  drained: readonly OverrideState[],
-) {
+  { hosts, notBegun, verification, drained, withdrawn, moved, unread }: MaintenanceResult,
+): object {
   return {
     schema: 1,
     cluster,
-    ended: stop?.kind ?? (verification?.passed === false ? 'failed' : 'done'),
-    why: stop?.why ?? verification?.findings.find(({ severity }) => severity === 'failure')?.message ?? null,
     verification,
     hosts: [
-      ...hosts.map(({ host, outcome, seconds, failure, drain }) => ({
+      ...hosts.map(({ host, outcome, seconds, failure, drain, skipped }) => ({
         host,
         outcome,
         seconds,
         message: failure?.message ?? null,
         drain: drain ?? null,
+        skipped,
       })),
       ...notBegun.map((host) => ({ host, outcome: 'not begun', seconds: 0, message: null, drain: null })),
     ],
     drained: drained.map(({ realserver, owner, since, reason }) => ({ realserver, owner, since, reason })),
+    withdrawn,
+    moved,
+    unread: unread.map(({ director }) => director),
   };
 }

@@ -18,6 +18,7 @@ import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { withHistory } from '../../cluster/history/record-history.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
+import { listHungDirectors } from '../../cluster/read-director.ts';
 import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
 import type { Output } from '../../output/output.ts';
@@ -41,13 +42,8 @@ import {
 import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import { describeFailures, printVerification } from '../context/verification.ts';
-import {
-  createFailedResult,
-  drainHosts,
-  failoverFrom,
-  type TrafficContext,
-  waitUntilHealthy,
-} from './drain-and-failover-modules.ts';
+import { createFailedResult, drainHosts, type TrafficContext, waitUntilHealthy } from './drain-and-health-modules.ts';
+import { failoverFrom } from './failover-module.ts';
 import { undrainHosts } from './undrain-module.ts';
 
 export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'note' | 'drainedHosts'> {
@@ -123,7 +119,8 @@ async function runApplyTask(
     const connections = new Map(
       listConnections(snapshot.hostSnapshots).map((connection) => [connection.host.name, connection]),
     );
-    const verifier = new ApplyVerifier({ config: snapshot.config, connections, signal: interrupt.signal }, force);
+    const hung = listHungDirectors(snapshot.hostSnapshots);
+    const verifier = new ApplyVerifier({ config: snapshot.config, connections, hung, signal: interrupt.signal }, force);
     const summaries: DirectorSummary[] = [];
     const results = await runLockedTask(lockRequest, output, predicted, async (run) => {
       const work = () => applyPhase(run, verifier, part, hosts);

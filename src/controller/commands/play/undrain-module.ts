@@ -5,7 +5,7 @@ import { summarizeFailures, verifyDrainedRealserver } from '../../cluster/mainte
 import type { ResultsByHost, UndrainTaskOptions } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
-import { createFailedResult, filterServingHosts, mapAllTo, type TrafficContext } from './drain-and-failover-modules.ts';
+import { createFailedResult, filterServingHosts, mapAllTo, type TrafficContext } from './drain-and-health-modules.ts';
 
 export async function undrainHosts(
   { options, signal, config, drainedHosts }: TrafficContext,
@@ -32,12 +32,14 @@ export async function undrainHosts(
 
 /** Returns a failed result for each realserver that would get traffic that it cannot serve. */
 async function findBrokenPaths(
-  { withAccess }: DirectorSession,
+  { withAccess, absent }: DirectorSession,
   releases: readonly DrainRelease[],
 ): Promise<Map<string, ModuleResult>> {
   const broken = new Map<string, ModuleResult>();
   for (const { target } of releases.filter(hasChanges)) {
-    const findings = await withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target));
+    const all = await withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target));
+    // The task fails because of an absent director, but the others need not keep a working realserver out.
+    const findings = all.filter(({ director }) => !absent.some(({ host }) => host === director));
     // Where a realserver fails its health checks, the checks keep traffic away from it.
     const unhealthy = findings.filter(({ code }) => code === 'path.realserver_unhealthy').map(({ service }) => service);
     const problem = summarizeFailures(findings.filter(({ service }) => !unhealthy.includes(service)));

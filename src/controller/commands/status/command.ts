@@ -1,19 +1,15 @@
 /** `lvsctl status`: prints the VRRP states and IPVS tables of all directors, once or every second. */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { addAbortListener } from 'node:events';
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { collectRates } from '../../../model/status/traffic-rates.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import {
-  closeDirectors,
-  openDirectors,
-  type PolledDirector,
-  pollDirectors,
-  reconnectDirectors,
-} from '../../cluster/poll-directors.ts';
+import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
+import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { verifyState } from '../../cluster/verify/state-verification.ts';
 import { toReport } from '../../cluster/verify/verdict.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
@@ -70,83 +66,60 @@ async function status(options: StatusOptions): Promise<number> {
     const known = config.services.map(({ name }) => name).join(', ');
     throw new Failure(EXIT.badInput, `the topology has no service ${unknown.join(', ')}`, [`known services: ${known}`]);
   }
-  const polledDirectors = await openDirectors(
-    targets.filter(({ wanted }) => wanted.director !== null),
-    connect,
-  );
-  const poller = new StatusPoller(config, polledDirectors, options);
-  const show = (): void => print(config.cluster, poller, output, options.watch ?? false);
-  try {
-    await poller.read();
-    show();
-    if (!options.watch) return toExitCode(getStatusOutcomes(polledDirectors, poller.views));
-    return await runUntilInterrupted(async (signal) => {
+  return withDirectorPool({ targets, connect }, async (pool) => {
+    const read = async () => buildStatus(config, await pool.poll(), options);
+    if (!options.watch) {
+      const only = await read();
+      print(config.cluster, only, output, false);
+      return toExitCode(getStatusOutcomes(pool, only.views));
+    }
+    return runUntilInterrupted(async (signal) => {
       while (!signal.aborted) {
-        await pause(WATCH_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
-        reconnectDirectors(polledDirectors, connect, signal);
-        if (!signal.aborted) await Promise.race([poller.read(), waitForAbort(signal)]);
-        if (!signal.aborted) show();
+        const next = await untilAborted(read(), signal);
+        if (next !== null) print(config.cluster, next, output, true);
+        await SYSTEM_POLL_CLOCK.pause(WATCH_INTERVAL_MS, signal);
+        if (!signal.aborted) pool.reconnect();
       }
     });
-  } finally {
-    await closeDirectors(polledDirectors);
-  }
+  });
 }
 
-function waitForAbort(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+/** @returns null if the signal aborts first */
+async function untilAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value | null> {
+  const { promise: aborted, resolve } = Promise.withResolvers<null>();
+  const listener = addAbortListener(signal, () => resolve(null));
+  return Promise.race([work, aborted]).finally(() => listener[Symbol.dispose]());
 }
 
-/** Polls the directors and keeps their latest state. */
-class StatusPoller {
-  readonly #config: Config;
-  readonly #watched: readonly PolledDirector[];
-  readonly #options: StatusOptions;
-  views: readonly DirectorView[] = [];
-  verification: VerificationReport = toReport([]);
+interface Status {
+  readonly views: readonly DirectorView[];
+  readonly rates: RatesByDirector;
+  readonly verification: VerificationReport;
+}
 
-  constructor(config: Config, polledDirectors: readonly PolledDirector[], options: StatusOptions) {
-    this.#config = config;
-    this.#watched = polledDirectors;
-    this.#options = options;
-  }
-
-  async read(): Promise<void> {
-    const views = await pollDirectors(this.#watched);
-    const { service } = this.#options;
-    this.views = service === undefined ? views : views.map((view) => filterByServices(view, service));
-    const findings = verifyState(this.#config, views);
-    this.verification = toReport(
+function buildStatus(config: Config, all: readonly DirectorView[], { service, rates }: StatusOptions): Status {
+  const views = service === undefined ? all : all.map((view) => filterByServices(view, service));
+  const findings = verifyState(config, all);
+  const rated = rates ? views.filter(isRead) : [];
+  return {
+    views,
+    rates: new Map(rated.map(({ director, state }) => [director, collectRates(state.ipvs.services)])),
+    verification: toReport(
       findings.filter((finding) => finding.service === null || (service?.includes(finding.service) ?? true)),
-    );
-  }
-
-  get rates(): RatesByDirector {
-    if (!this.#options.rates) return new Map();
-    return new Map(
-      this.views.flatMap(({ director, state }) =>
-        state === null ? [] : [[director, collectRates(state.ipvs.services)] as const],
-      ),
-    );
-  }
+    ),
+  };
 }
 
 /**
  * Returns the outcomes that determine the exit code of `lvsctl status`. The command fails only if no director responds.
  * A single failed director is not an error, because the purpose of the command is to show such failures.
  */
-function getStatusOutcomes(polledDirectors: readonly PolledDirector[], views: readonly DirectorView[]): Outcome[] {
-  if (views.some(({ state, foreign }) => state !== null || foreign !== undefined)) return ['done'];
-  const kinds = polledDirectors.map(({ failure }) => failure?.kind ?? 'failed');
-  return kinds.length === 0 ? ['done'] : kinds;
+function getStatusOutcomes(pool: DirectorPool, views: readonly DirectorView[]): Outcome[] {
+  if (views.some((view) => isRead(view) || view.foreign !== undefined)) return ['done'];
+  return pool.listFailures(views).map(({ kind }) => kind);
 }
 
-function print(
-  cluster: string,
-  { views, rates, verification }: StatusPoller,
-  output: Output,
-  isWatching: boolean,
-): void {
+function print(cluster: string, { views, rates, verification }: Status, output: Output, isWatching: boolean): void {
   const document = buildStatusDocument(cluster, views, rates, verification);
   if (isWatching) output.event(document);
   else output.document(document);

@@ -4,6 +4,8 @@ import { groupServiceLines } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildAnnouncementRows, buildSessionRows } from '../../../model/status/announcements.ts';
 import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { isRead, isUnread, listReadStates } from '../../../model/status/director-view.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildExternalVipRows } from '../../../model/status/external-vips.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
@@ -15,7 +17,7 @@ import {
 import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
 import { formatResync } from '../../../model/status/resync.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
-import { buildVrrpRows, type DirectorView, formatIpvsTable } from '../../../model/status/status-tables.ts';
+import { buildVrrpRows, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
 import { formatRecentUndo } from '../../../model/status/trial.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
@@ -37,19 +39,27 @@ export function buildStatusDocument(
   return {
     schema: 1,
     cluster,
-    directors: views.map(({ director, state, silence, foreign }) => {
+    directors: views.map((view) => {
+      const { director } = view;
+      if (isUnread(view))
+        return {
+          director,
+          state: null,
+          unreadable: view.foreign ? null : view.silence,
+          speaks: view.foreign?.program ?? null,
+        };
       const rates = ratesByDirector.get(director);
       return {
         director,
-        state,
-        unreadable: silence,
-        speaks: foreign?.program ?? (state === null ? null : 'lvs-agent'),
+        state: view.state,
+        unreadable: null,
+        speaks: 'lvs-agent',
         ...(rates === undefined ? {} : { rates: rates.map(toRatesDocument) }),
       };
     }),
     alarms: listAlarms(verification.findings, views),
-    ineffectiveOverrides: findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])),
-    blocks: collectBlocks(views.flatMap(({ state }) => state ?? [])),
+    ineffectiveOverrides: findIneffectiveOverrides(listReadStates(views)),
+    blocks: collectBlocks(listReadStates(views)),
     verification,
   };
 }
@@ -68,13 +78,10 @@ export function formatStatus(
     .map((build) => build(views))
     .filter((rows) => rows.length > 1);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
-  const ineffective = findIneffectiveOverrides(views.flatMap(({ state }) => state ?? [])).map(
-    formatIneffectiveOverride,
-  );
+  const ineffective = findIneffectiveOverrides(listReadStates(views)).map(formatIneffectiveOverride);
   const alarms = groupServiceLines(listAlarms(verification.findings, views));
   // Print no table for a director whose state could not be read. That director is listed in the alarms instead.
-  const tables = views.flatMap(({ director, state }) => {
-    if (state === null) return [];
+  const tables = views.filter(isRead).flatMap(({ director, state }) => {
     const details = `generation ${state.config.generation}, lvs-agent ${state.version}`;
     const rates = ratesByDirector.get(director);
     const ipvs = rates === undefined ? formatIpvsTable(state.ipvs.services) : formatRates(rates);
@@ -85,9 +92,11 @@ export function formatStatus(
     ];
     return [[`${style.bold(director)} (${details})`, ipvs, ...notes].join('\n')];
   });
-  const foreign = views.flatMap((view) =>
-    view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],
-  );
+  const foreign = views
+    .filter(isUnread)
+    .flatMap((view) =>
+      view.foreign === undefined ? [] : [`${style.bold(view.director)}: ${view.foreign.program} (not managed yet)`],
+    );
   return [
     ...owners.map((rows) => formatTable(rows)),
     ...tables,
@@ -105,7 +114,7 @@ export function formatStatus(
 const MAX_SHOWN_BLOCKS = 20;
 
 function formatBlocks(views: readonly DirectorView[]): string[] {
-  const blocks = collectBlocks(views.flatMap(({ state }) => state ?? []));
+  const blocks = collectBlocks(listReadStates(views));
   if (blocks.length === 0) return [];
   const rows = buildBlockRows(blocks.slice(-MAX_SHOWN_BLOCKS), views.length).map((row) => row.map(sanitize));
   const hidden = blocks.length - MAX_SHOWN_BLOCKS;
@@ -122,7 +131,7 @@ function sanitize(text: string): string {
 
 /** Keeps only the data of the named services. VRRP state and alarms are not filtered. */
 export function filterByServices(view: DirectorView, names: readonly string[]): DirectorView {
-  if (view.state === null) return view;
+  if (isUnread(view)) return view;
   const has = (name: string | null): boolean => name !== null && names.includes(name);
   const all = view.state;
   const { ipvs, checks, policies, overrides } = all;

@@ -1,6 +1,7 @@
 /** Presents the state findings in the health line of `lvsctl top`. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from '../../cluster/verify/state-finding.ts';
 import { verifyState } from '../../cluster/verify/state-verification.ts';
@@ -27,7 +28,7 @@ export function findProblems(config: Config, views: readonly DirectorView[]): Pr
 }
 
 function describeUnread({ director, message }: VerificationFinding, views: readonly DirectorView[]): Problem {
-  const view = views.find((candidate) => candidate.director === director);
+  const view = views.filter(isUnread).find((candidate) => candidate.director === director);
   if (view?.silence === CONNECTING) return { severity: 'unknown', text: `connecting to ${director}` };
   return { severity: view?.foreign ? 'unknown' : 'degraded', text: message };
 }
@@ -39,8 +40,7 @@ function summarizeDownRealservers(findings: readonly VerificationFinding[], view
     const services = [...new Set(own.map(({ service }) => service))];
     const directors = [...new Set(own.map(({ director }) => director))];
     const where = services.length > 2 ? `${services.length} services` : services.join(' and ');
-    const seenBy =
-      directors.length < views.filter(({ state }) => state !== null).length ? ` on ${directors.join(', ')}` : '';
+    const seenBy = directors.length < views.filter(isRead).length ? ` on ${directors.join(', ')}` : '';
     return {
       severity: 'degraded',
       text: `${label} is down in ${where}${seenBy}${own[0]?.message.replace(/^.*?(?=: )/, '')}`,
@@ -61,7 +61,7 @@ function getSeverity(
 function affectsClients(config: Config, finding: VerificationFinding, views: readonly DirectorView[]): boolean {
   if (finding.director === null || hasCode(finding, 'state.route_missing', 'state.external_gateway_elsewhere'))
     return true;
-  const state = views.find(({ director }) => director === finding.director)?.state;
+  const state = findReadState(views, finding.director);
   if (state == null || !hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return false;
   return config.services.some(
     (service) =>

@@ -12,7 +12,7 @@ import {
   findWeightChangeObjections,
   selectResetTargets,
 } from '../../cluster/weight/weight-plan.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
@@ -93,8 +93,7 @@ async function run(words: readonly string[], options: WeightOptions): Promise<nu
     const result = await execute(session, weight, change, until);
     const failures = [...absent, ...result.failures];
     const warnings = [...objections, ...findSchedulerWarnings(config, subjects, weight ?? 0), ...result.warnings];
-    printWeightChange(output, session, { weight, until }, { ...result, failures, warnings });
-    return toExitCode(failures.map(({ kind }) => kind));
+    return printWeightChange(output, session, { weight, until }, { ...result, failures, warnings });
   });
 }
 

@@ -5,9 +5,11 @@ import { countConnections, formatUtcTime, isManualWeight } from '../../../model/
 import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
 import type { WeightResult } from '../../cluster/weight/set-weights.ts';
 import { findDrain, listOverrides } from '../../cluster/weight/weight-plan.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import type { ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import type { DirectorSession } from '../context/director-session.ts';
-import { buildDirectorResults, formatPartialScope, printDirectorFailures } from '../drain/render.ts';
+import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';
 
 interface WeightChange {
   /** null stands for a reset. */
@@ -20,7 +22,7 @@ export function printWeightChange(
   { config, subjects, states }: DirectorSession,
   change: WeightChange,
   { confirmed, failures, warnings: earlier }: WeightResult,
-): void {
+): ExitCode {
   const changed = confirmed.length === 0 ? [] : subjects;
   const realservers = changed.map((target) => ({
     realserver: target.realserver,
@@ -41,9 +43,14 @@ export function printWeightChange(
         : `${realserver} has weight ${weight} in ${abbreviateNames(services, ' and ')}${scope}, ${end}`,
     );
   }
-  printDirectorFailures(output, failures, confirmed, 'weight change', null);
   const directors = buildDirectorResults(states, failures);
-  output.document({ schema: 1, cluster: config.cluster, realservers, directors, warnings });
+  return finishCommand(output, listDirectorProblems(failures, confirmed, 'weight change', null), {
+    schema: 1,
+    cluster: config.cluster,
+    realservers,
+    directors,
+    warnings,
+  });
 }
 
 function readWeight(states: readonly AgentState[], realserver: string, service: string): number {

@@ -2,6 +2,7 @@
 import { Command } from 'commander';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { awaitAnnouncement } from '../../cluster/announcement/await-announcement.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import { findOwnFailures, summarizeFailures } from '../../cluster/maintenance/maintenance-verifier.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { verifyCluster, verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
@@ -74,7 +75,11 @@ async function announce(session: AnnouncerSession, timeoutMs: number | null): Pr
   const { access, agent, state, doing, stopping } = session;
   const { director } = state;
   if (hasCapability(state, 'withdrawal')) await agent.post('/v1/announce', {});
-  const problem = await awaitAnnouncement({ ...session, timeoutMs, time: SYSTEM_POLL_CLOCK });
+  const problem = await awaitAnnouncement({ ...session, timeoutMs, time: SYSTEM_POLL_CLOCK }).catch(
+    (error: unknown) => ({
+      why: toHostFailure(director, error).message,
+    }),
+  );
   doing('verifying the cluster');
   const names = state.bgp?.announcements.map(({ name }) => name).join(', ');
   return {
@@ -83,10 +88,10 @@ async function announce(session: AnnouncerSession, timeoutMs: number | null): Pr
     summary: `${director} announces ${names}${state.bgp?.withdrawal ? ' again' : '; it was not withdrawn'}`,
     problem: problem && {
       kind: stopping() ? 'interrupted' : 'failed',
-      why: problem.why,
+      message: problem.why,
       hints: [`the withdrawal is removed, so ${director} announces by itself when the cause is gone`],
     },
     warnings: [],
-    verification: stopping() || problem !== null ? null : await verifyOutcome(access),
+    verification: stopping() || problem !== null ? null : await verifyOutcome(access, {}, { required: [director] }),
   };
 }

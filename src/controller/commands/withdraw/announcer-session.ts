@@ -4,11 +4,12 @@ import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
-import { createDirectorAgent, type DirectorAgent } from '../../cluster/director-agent.ts';
+import { isRead } from '../../../model/status/director-view.ts';
+import { toUrgent } from '../../cluster/connect-deadline.ts';
+import type { DirectorAgent } from '../../cluster/director-agent.ts';
+import { withDirectorPool } from '../../cluster/director-pool.ts';
 import { FatalHostError, HostError } from '../../cluster/host-failure.ts';
-import { acquireLock } from '../../cluster/lock.ts';
-import { closeDirectors, openDirectors } from '../../cluster/poll-directors.ts';
+import type { Target } from '../../cluster/read-hosts.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -18,11 +19,13 @@ import { throttleProgress } from '../../output/progress-throttle.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
-import { toLockFailure } from '../context/lock-failure.ts';
+import { lockDirectors } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 
 export interface AnnouncerSession {
   readonly access: ClusterAccess;
+  /** The directors that answered at the start. */
+  readonly answering: readonly string[];
   readonly agent: DirectorAgent;
   readonly state: AgentState;
   readonly doing: (what: string) => void;
@@ -43,37 +46,39 @@ export async function withAnnouncer<Result>(
 ): Promise<Result> {
   const cluster = await openCluster(options, { needsSecrets: false });
   requireAnnouncer(cluster.config, director);
-  const targets = cluster.targets.filter(({ wanted }) => wanted.director !== null);
-  const polled = await openDirectors(targets, withConnectDeadline(cluster.connect));
-  const progress = createProgress(output);
-  const interrupt = handleInterrupts(() => progress.line('stopping; the director keeps its current state'));
-  try {
-    const own = polled.find(({ target }) => target.wanted.host === director);
-    const hints = [...(own?.failure?.hints ?? []), `or log in to ${director} and run: lvs-agent ctl ${verb}`];
-    if (own?.failure) throw new FatalHostError({ ...own.failure, hints });
-    if (!own?.connection) throw new HostError(director, 'there is no connection to it', hints);
-    const agent = createDirectorAgent(director, own.connection, interrupt.signal);
-    const connections = polled.flatMap(({ connection }) => connection ?? []);
-    const lock = await acquireLock(connections, createLockHolder(`lvsctl ${verb} ${director}`), {
-      signal: interrupt.first,
-      onWait: progress.doing,
-    }).catch((error: unknown) => {
-      throw toLockFailure(error, interrupt.first);
-    });
-    const report = throttleProgress(progress.doing);
-    const doing = (what: string): void => report(director, what);
-    const withAccess = createClusterAccess(cluster, async () => connections, interrupt.signal);
-    return await withAccess(null, async (access) => {
-      const state = await agent.state();
-      if (state.director !== director || !state.bgp?.announcements.length)
+  return withDirectorPool(toUrgent(cluster), async (pool) => {
+    const views = await pool.poll();
+    const failures = pool.listFailures(views);
+    const own = failures.find(({ host }) => host === director);
+    if (own !== undefined)
+      throw new FatalHostError({
+        ...own,
+        hints: [...own.hints, `or log in to ${director} and run: lvs-agent ctl ${verb}`],
+      });
+    for (const { message } of failures) output.warn(message);
+    const answering = views.filter(isRead).map((view) => view.director);
+    const progress = createProgress(output);
+    const interrupt = handleInterrupts(() => progress.line('stopping; the director keeps its current state'));
+    try {
+      const holder = createLockHolder(`lvsctl ${verb} ${director}`);
+      await lockDirectors(pool, holder, { signal: interrupt.first, onWait: progress.doing });
+      const agent = pool.agents(interrupt.signal).get(director);
+      const state = await agent?.state();
+      if (agent === undefined || state?.director !== director || !state.bgp?.announcements.length)
         throw new HostError(director, 'it does not have the announcements of the topology', ['run lvsctl apply']);
-      return work({ access, agent, state, doing, stopping: interrupt.stopping });
-    }).finally(() => lock.release());
-  } finally {
-    progress.end();
-    interrupt.end();
-    await closeDirectors(polled);
-  }
+      const report = throttleProgress(progress.doing);
+      const doing = (what: string): void => report(director, what);
+      const isAwaited = ({ wanted }: Target): boolean => wanted.director === null || answering.includes(wanted.host);
+      const awaited = cluster.targets.filter(isAwaited).map(({ wanted }) => wanted.host);
+      const withAccess = createClusterAccess(cluster, async () => pool.connections, interrupt.signal);
+      return await withAccess(null, (access) =>
+        work({ access: { ...access, awaited }, answering, agent, state, doing, stopping: interrupt.stopping }),
+      );
+    } finally {
+      progress.end();
+      interrupt.end();
+    }
+  });
 }
 
 function requireAnnouncer(config: Config, director: string): void {

@@ -1,15 +1,16 @@
 /** Prints the result of `lvsctl withdraw` and `lvsctl announce`. */
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { type Outcome, toExitCode } from '../../output/exit-code.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
+import { finishCommand } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
-import { printVerification } from '../context/verification.ts';
+import { listVerificationProblems, printVerification } from '../context/verification.ts';
 
 export interface AnnouncerResult {
   readonly cluster: string;
   readonly director: string;
   /** The line for stdout if there is no problem. */
   readonly summary: string;
-  readonly problem: { readonly kind: Outcome; readonly why: string; readonly hints: readonly string[] } | null;
+  readonly problem: CommandProblem | null;
   readonly warnings: readonly string[];
   /** null if the command ended before the verification. */
   readonly verification: VerificationReport | null;
@@ -18,8 +19,10 @@ export interface AnnouncerResult {
 /** @returns the exit code */
 export function printAnnouncerResult(result: AnnouncerResult, output: Output): number {
   const { cluster, director, summary, problem, warnings, verification } = result;
-  const ended = problem?.kind ?? (verification?.passed === false ? 'failed' : 'done');
-  if (problem === null) output.text(summary);
+  const problems = [...listVerificationProblems(verification), ...(problem ? [problem] : [])];
+  if (problem === null && verification === null)
+    problems.push({ kind: 'interrupted', message: `interrupted before the verification: ${summary}`, hints: [] });
+  if (problems.length === 0) output.text(summary);
   for (const warning of warnings) output.warn(warning);
   if (verification !== null) {
     // The summary already says that the director is withdrawn.
@@ -28,8 +31,5 @@ export function printAnnouncerResult(result: AnnouncerResult, output: Output): n
     );
     printVerification({ ...verification, findings }, output);
   }
-  if (problem !== null) output.error(problem.why);
-  for (const hint of problem?.hints ?? []) output.note(`hint: ${hint}`);
-  output.document({ schema: 1, cluster, director, ended, why: problem?.why ?? null, warnings, verification });
-  return toExitCode([ended]);
+  return finishCommand(output, problems, { schema: 1, cluster, director, warnings, verification });
 }

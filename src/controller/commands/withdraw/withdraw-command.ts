@@ -1,8 +1,10 @@
 /** `lvsctl withdraw`: makes the routers send the traffic of one director to the others. */
 import { Command } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import { DEFAULT_WITHDRAWAL_TIMEOUT_MS, withdrawDirector } from '../../cluster/announcement/withdraw-director.ts';
 import { findTemporaryWithdrawalObjections } from '../../cluster/announcement/withdrawal-objections.ts';
+import { toHostFailure } from '../../cluster/host-failure.ts';
 import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
 import { readDirectors, verifyCluster, verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
@@ -69,7 +71,7 @@ interface Settings {
 }
 
 async function withdraw(session: AnnouncerSession, { reason, ...settings }: Settings): Promise<AnnouncerResult> {
-  const { access, state, doing, stopping } = session;
+  const { access, answering, state, doing, stopping } = session;
   const { director } = state;
   if (!settings.isForced) await requireSuccessors(session);
   const problem = await withdrawDirector({
@@ -78,20 +80,30 @@ async function withdraw(session: AnnouncerSession, { reason, ...settings }: Sett
     readViews: () => readDirectors(access),
     request: { owner: getOperatorId(), reason },
     time: SYSTEM_POLL_CLOCK,
+  }).catch((error: unknown) => {
+    const { kind, message, hints } = toHostFailure(director, error);
+    return { outcome: 'failed', kind, why: message, hints } as const;
   });
   doing('verifying the cluster');
-  const undo = problem?.outcome === 'undone' ? [] : [`${director} stays withdrawn until lvsctl announce ${director}`];
+  const undo =
+    problem?.outcome === 'undone'
+      ? []
+      : [
+          `${director} ${problem?.outcome === 'failed' ? 'may stay' : 'stays'} withdrawn until lvsctl announce ${director}`,
+        ];
   return {
     cluster: access.config.cluster,
     director,
     summary: `${director} is withdrawn, and gets no packets for its announced VIPs; to undo: lvsctl announce ${director}`,
     problem: problem && {
-      kind: problem.outcome === 'interrupted' ? 'interrupted' : 'policy',
-      why: problem.why,
+      kind: 'kind' in problem ? problem.kind : problem.outcome === 'interrupted' ? 'interrupted' : 'policy',
+      message: problem.why,
       hints: [...problem.hints, ...undo],
     },
     warnings: listWarnings(state),
-    verification: stopping() ? null : await verifyOutcome(access),
+    verification: stopping()
+      ? null
+      : await verifyOutcome(access, {}, { required: answering.filter((name) => name !== director) }),
   };
 }
 
@@ -100,7 +112,7 @@ async function requireSuccessors({ access, state, doing, stopping }: AnnouncerSe
   doing('verifying the other directors');
   const { findings, views } = await verifyCluster(access, { isAwaited: () => false });
   if (stopping()) throw new Failure(EXIT.interrupted, 'interrupted: nothing was changed');
-  const own = views.find((view) => view.director === director)?.state ?? state;
+  const own = findReadState(views, director) ?? state;
   const objections = findTemporaryWithdrawalObjections(access.config, own, views, findings);
   if (objections.length > 0)
     throw new Failure(EXIT.policy, `cannot withdraw ${director}: ${objections.join('; ')}`, [

@@ -12,6 +12,8 @@ export interface AgentFacts {
   readonly state: AgentState | null;
   /** Why the agent's state could not be read, such as `it is not running`. Null if the state was read. */
   readonly silence: string | null;
+  /** Set if the agent accepted the request, but did not answer it in time. */
+  readonly isHung?: true;
   /**
    * Present if the agent responded but `state` is null, because lvsctl does not understand the response. `core` is null
    * if not even the version and the roles could be read. `instances` is present if the VRRP parameters could be read.
@@ -49,7 +51,14 @@ export interface AgentQuery {
   readonly socket: string;
   readonly command: string;
   readonly exchangeKey: string;
+  /** The agent's configuration file. */
+  readonly config: string;
+  /** How long the agent may take to answer. The time grows with the size of its configuration. */
+  readonly waitSeconds: { readonly min: number; readonly max: number };
 }
+
+/** The size of configuration for which an agent gets one more second. A small cluster has less. */
+const BYTES_PER_SECOND = 16_384;
 
 /**
  * The request for the agent's state. It uses HTTP/1.0, so that the response is never chunked and ends when the stream
@@ -59,7 +68,7 @@ const STATE_REQUEST = 'GET /v1/state?form=compact HTTP/1.0\r\nHost: agent\r\n\r\
 
 /**
  * Reads the state of the running agent, its installed releases and the fingerprint of the key that the directors share.
- * The script starts only one process.
+ * The time limit runs on the director, so that a hung agent does not block the shell, which may hold the cluster lock.
  *
  * A release folder is complete if it contains the file `stamp`, which is written last during installation. The three
  * lines of that file are the hashes of the release, the Node.js binary and the files of the VRRP process. The
@@ -67,7 +76,14 @@ const STATE_REQUEST = 'GET /v1/state?form=compact HTTP/1.0\r\nHost: agent\r\n\r\
  */
 export const agentFact: Fact<AgentQuery, AgentFacts> = {
   name: 'agent',
-  script: ({ root, socket, command, exchangeKey }) => `for d in '${root}'/releases/*/; do
+  script: ({
+    root,
+    socket,
+    command,
+    exchangeKey,
+    config,
+    waitSeconds: { min, max },
+  }) => `for d in '${root}'/releases/*/; do
   if [ -f "\${d}stamp" ] && { read -r v; read -r n; read -r p || p=; } <"\${d}stamp"; then
     [ ! "$d" -ef '${root}/current' ] || echo "current $v"
     echo "release $v $n $p"
@@ -78,8 +94,11 @@ for f in '${root}'/incoming*; do [ ! -e "$f" ] || echo "leftover $f"; done
 [ ! -x '${command}' ] || echo command
 [ ! -r '${exchangeKey}' ] || { read -r v <'${exchangeKey}' && echo "key $v"; }
 if [ -S '${socket}' ] && [ -x '${root}/current/stdio' ]; then
+  v=$({ wc -c <'${config}'; } 2>/dev/null) || v=0
+  v=$((${min} + v / ${BYTES_PER_SECOND}))
+  [ "$v" -le ${max} ] || v=${max}
   echo answer
-  '${root}/current/stdio' '${socket}' <<'REQUEST' 2>&1 || :
+  timeout "$v" '${root}/current/stdio' '${socket}' <<'REQUEST' 2>&1 || [ $? != 124 ] || printf '\\nlate %s\\n' "$v"
 ${STATE_REQUEST.slice(0, -1)}
 REQUEST
 fi
@@ -107,7 +126,11 @@ fi
   },
 };
 
-function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence' | 'unreadable'> {
+function parseStateResponse(response: string): Pick<AgentFacts, 'state' | 'silence' | 'isHung' | 'unreadable'> {
+  const [, seconds] = /\nlate (\d+)\n$/.exec(response.slice(-20)) ?? [];
+  if (seconds !== undefined)
+    return { state: null, silence: `the agent does not answer within ${seconds} s`, isHung: true };
+  if (response === '') return { state: null, silence: 'it closed the connection without an answer' };
   const parsed = parseRawHttpResponse(response);
   if (parsed === null) return { state: null, silence: `the request failed (${response.trim().slice(0, 200)})` };
   if (parsed.status !== 200)

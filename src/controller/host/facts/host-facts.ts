@@ -2,6 +2,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
+import type { AgentQuery } from './agent-status.ts';
 import { type AgentFacts, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
 import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cluster-shares.ts';
@@ -118,13 +119,7 @@ export interface HostQuery {
   readonly rootPrograms: readonly string[];
   readonly routingDaemon: RoutingDaemonQuery;
   readonly commandRequirements: CommandRequirements | null;
-  readonly agent: {
-    readonly root: string;
-    readonly socket: string;
-    readonly command: string;
-    readonly exchangeKey: string;
-    readonly release: string;
-  } | null;
+  readonly agent: (AgentQuery & { readonly release: string }) | null;
 }
 
 export function buildFactSteps(query: HostQuery): Step[] {

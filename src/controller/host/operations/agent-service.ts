@@ -113,14 +113,16 @@ function writeConfig(content: string, { agent }: HostFacts, { isTrial }: Operati
 /**
  * Builds a command that sends a request to the agent's control socket and prints the response. HTTP/1.0 makes the
  * response end with the stream. The request is marked secret because it may contain passwords.
+ * @param seconds - how long the agent may take; the default ends before the default timeout of a script
  */
-export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: string): Command {
+export function buildAgentRequest(method: 'PUT' | 'POST', path: string, body: string, seconds = 110): Command {
   const length = new TextEncoder().encode(body).length;
   const head = `${method} ${path} HTTP/1.0\r\nHost: agent\r\nContent-Type: application/json\r\nContent-Length: ${length}\r\n\r\n`;
   return {
     kind: 'run',
     argv: [`${AGENT_PATHS.current}/stdio`, AGENT_PATHS.controlSocket],
     stdin: { secret: `${head}${body}` },
+    limit: { seconds, message: `the agent does not answer within ${seconds} s` },
   };
 }
 

@@ -30,6 +30,8 @@ export const AGENT_QUERY = {
   socket: AGENT_PATHS.controlSocket,
   command: AGENT_PATHS.command,
   exchangeKey: AGENT_PATHS.exchangeKey,
+  config: AGENT_PATHS.config,
+  waitSeconds: { min: 3, max: 100 },
 } as const;
 
 /** The agent's configuration, and the copy that the agent falls back to. */

@@ -98,7 +98,16 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
       throw new AgentFailure(director, { kind: 'malformed', why });
     },
     async *stream(path, { signal = new AbortController().signal } = {}) {
-      const response = await open('GET', path, undefined, signal);
+      // Only the start of the response has a time limit, because a stream may be quiet for a long time.
+      const late = new AbortController();
+      const timer = setTimeout(() => late.abort(), REQUEST_TIMEOUT_MS);
+      const response = await open('GET', path, undefined, AbortSignal.any([signal, late.signal]))
+        .catch((error: unknown) => {
+          throw late.signal.aborted
+            ? new AgentFailure(director, { kind: 'timeout', afterMs: REQUEST_TIMEOUT_MS })
+            : error;
+        })
+        .finally(() => clearTimeout(timer));
       if (response.statusCode !== 200) {
         const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
         const result = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };

@@ -20,6 +20,8 @@ export type Command =
       readonly ok?: readonly number[];
       /** How much a slow program extends the default time limit of its script. */
       readonly extraTimeMs?: number;
+      /** Ends a program that hangs, and fails with the message. Unlike a timeout of the script, this keeps the shell. */
+      readonly limit?: { readonly seconds: number; readonly message: string };
     }
   /** Writes a file atomically (temporary file, fsync, rename) and creates missing parent folders. */
   | { readonly kind: 'write'; readonly path: string; readonly content: CommandArgument; readonly mode: number }

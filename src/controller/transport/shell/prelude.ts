@@ -30,6 +30,13 @@ lvs_ok() {
   return "$lvs_status"
 }
 
+# lvs_late MESSAGE: fails as the previous command did, and prints the message if timeout(1) has ended that command
+lvs_late() {
+  lvs_status=$?
+  [ "$lvs_status" != 124 ] || printf '%s\n' "$1" >&2
+  return "$lvs_status"
+}
+
 # lvs_folder FOLDER: creates the folder with mode 0755, as package managers do
 lvs_folder() {
   [ -d "$1" ] && return 0

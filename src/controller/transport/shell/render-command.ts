@@ -66,11 +66,12 @@ export function getChangedFolder(command: Command): string | undefined {
   return command.kind === 'run' ? undefined : getParentFolder(command.path);
 }
 
-function renderRun({ argv, stdin, ok = [] }: Extract<Command, { kind: 'run' }>): string {
+function renderRun({ argv, stdin, ok = [], limit }: Extract<Command, { kind: 'run' }>): string {
   const [program, ...rest] = argv.map(rejectSecret);
   if (program === undefined) throw new InvalidCommandError('cannot run a command with an empty argv');
-  const words = [quoteProgram(program), ...rest.map(quote)].join(' ');
-  const onFailure = ok.some((code) => code !== 0) ? ` || lvs_ok ${ok.join(' ')} || return` : ' || return';
+  const words = [...(limit ? ['timeout', limit.seconds] : []), quoteProgram(program), ...rest.map(quote)].join(' ');
+  const onLate = limit ? ` || lvs_late ${quote(limit.message)}` : '';
+  const onFailure = `${onLate}${ok.some((code) => code !== 0) ? ` || lvs_ok ${ok.join(' ')}` : ''} || return`;
   return stdin === undefined ? `${words}${onFailure}\n` : renderWithStdin(words, revealValue(stdin), onFailure);
 }
 

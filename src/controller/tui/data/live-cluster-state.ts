@@ -3,10 +3,11 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { isSilentForPeers } from '../../../model/status/announced-traffic.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
+import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
+import { listReadStates } from '../../../model/status/director-view.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
-import type { DirectorView } from '../../../model/status/status-tables.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.ts';
 import { appendSample, NO_TRAFFIC_HISTORY, sumTraffic, type TrafficHistory } from './traffic-history.ts';
@@ -19,7 +20,7 @@ export interface LiveDirector {
   readonly updatedMs: number;
   /** Why the director is not responding. null if it responds or is still connecting. */
   readonly silence: string | null;
-  readonly foreign: DirectorView['foreign'];
+  readonly foreign: UnreadDirector['foreign'];
   readonly history: RateHistory;
 }
 
@@ -47,7 +48,7 @@ export interface Problem {
 /** An update from the live connection to a director. */
 export type ClusterUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
-  | { readonly type: 'silent'; readonly view: DirectorView }
+  | { readonly type: 'silent'; readonly view: UnreadDirector }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
 /** The status text of a director that has not sent its first state yet. */
@@ -121,7 +122,7 @@ function updateDirector(
     // Escape control characters in the error text, because the text may quote a malformed response.
     return {
       ...liveDirector,
-      silence: silence === null ? null : escapeControlChars(silence.replaceAll(/\s+/g, ' ')),
+      silence: foreign ? null : escapeControlChars(silence.replaceAll(/\s+/g, ' ')),
       foreign,
     };
   }
@@ -162,7 +163,7 @@ export function getStaleFlags({ directors }: LiveCluster, nowMs: number, everyMs
 }
 
 export function listCurrentStates(cluster: LiveCluster, nowMs: number, everyMs: number): AgentState[] {
-  return toDirectorViews(cluster, nowMs, everyMs).flatMap(({ state }) => state ?? []);
+  return listReadStates(toDirectorViews(cluster, nowMs, everyMs));
 }
 
 /** Whether there is current data about all traffic: every director responds, or those that respond hold every VIP. */
@@ -196,10 +197,10 @@ export function getClusterTime({ directors }: LiveCluster): number {
 export function toDirectorViews({ directors }: LiveCluster, nowMs: number, everyMs: number): DirectorView[] {
   return directors.map((liveDirector) => {
     const { name: director, state, silence, foreign } = liveDirector;
-    if (foreign !== undefined) return { director, state: null, silence: null, foreign };
+    if (foreign !== undefined) return { director, silence: `it runs ${foreign.program}`, foreign };
     const age = getStaleAge(liveDirector, nowMs, everyMs);
-    if (age === null) return { director, state, silence: null };
-    return { director, state: null, silence: silence ?? (state === null ? CONNECTING : 'no response') };
+    if (age === null && state !== null) return { director, state };
+    return { director, silence: silence ?? (state === null ? CONNECTING : 'no response') };
   });
 }
 

@@ -2,7 +2,8 @@
  * Stores the state of `lvsctl top` and schedules repaints of the screen. A key press causes an immediate repaint, but
  * several updates from directors are combined into one repaint.
  */
-import type { DirectorView } from '../../../model/status/status-tables.ts';
+
+import type { DirectorView } from '../../../model/status/director-view.ts';
 import {
   type ClusterUpdate,
   getStaleFlags,

@@ -53,6 +53,34 @@ it('undoes a withdrawal after which steady traffic reaches no director', async (
     expect((await withdraw({ isLost: true, ...options })).posts).toEqual(['/v1/withdraw']);
 });
 
+it.each([
+  ['one stray packet arrives', [{ inPackets: 100 }], [{ inPackets: 101 }], /reached no other director, so/],
+  [
+    'a peer stops answering',
+    [{ inPackets: 100 }, { inPackets: 100 }],
+    [{ inPackets: 100 }, null],
+    /lb3 could not be read/,
+  ],
+  [
+    'a peer begins to answer',
+    [{ inPackets: 100 }, null],
+    [{ inPackets: 100 }, { inPackets: 900 }],
+    /lb3 could not be read/,
+  ],
+])('M5: undoes a withdrawal that loses the traffic although %s', async (_title, before, after, why) => {
+  const reads = [before, after];
+  expect(await withdraw({ readViews: async () => buildViews(null, ...reads.shift()) })).toMatchObject({
+    outcome: 'undone',
+    why: expect.stringMatching(why),
+  });
+});
+
+it('accepts a withdrawal whose traffic arrives elsewhere, although a peer is unread', async () => {
+  const reads = [100, 300];
+  const readViews = async () => buildViews(null, { inPackets: reads.shift() }, null);
+  expect((await withdraw({ readViews })).posts).toEqual(['/v1/withdraw']);
+});
+
 it('fails if the withdrawal is not on disk', async () => {
   await expect(withdraw({ writeError: 'ENOSPC' })).rejects.toThrow('would not survive a reboot: ENOSPC');
 });

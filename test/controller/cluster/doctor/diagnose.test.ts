@@ -10,6 +10,7 @@ import { diagnose } from '../../../../src/controller/cluster/doctor/diagnose.ts'
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/cluster/doctor/diagnostic-data.ts';
 import { diagnoseHosts } from '../../../../src/controller/cluster/doctor/host-rules.ts';
 import { formatSupportBundle } from '../../../../src/controller/cluster/doctor/support-bundle.ts';
+import { toDirectorView } from '../../../../src/controller/cluster/read-director.ts';
 import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
@@ -117,7 +118,7 @@ function buildEvidence(
   });
   const views = hosts
     .filter(({ wanted }) => wanted.director !== null)
-    .map(({ host, read }) => ({ director: host, state: read?.facts.agent?.state ?? null, silence: null }));
+    .map(({ host, read }) => toDirectorView(host, read?.facts.agent));
   return { config: whole, hosts, names: {}, answers: [], verification: verifyState(whole, views), ...more };
 }
 

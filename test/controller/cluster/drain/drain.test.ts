@@ -118,16 +118,19 @@ describe('drain without waiting', () => {
     ]);
   });
 
-  it('succeeds on the other directors if one rejects it', async () => {
-    const { lb1, lb2, run } = cluster();
-    lb2.onPost = () => {
-      throw new HostError('lb2', 'the agent request failed: unknown realserver web1 (status 404)');
-    };
-    const { realservers, failures } = await run({ waitMs: null });
-    expect(lb1.overrides).toHaveLength(1);
-    expect(realservers).toMatchObject([{ outcome: 'drained', left: [{ director: 'lb1' }] }]);
-    expect(failures).toMatchObject([{ host: 'lb2', kind: 'failed', knows: false }]);
-  });
+  it.each([null, 60_000])(
+    'M6: drains on the others, but proves nothing, if a director rejects it (wait: %s)',
+    async (waitMs) => {
+      const { lb1, lb2, run } = cluster();
+      lb2.onPost = () => {
+        throw new HostError('lb2', 'the agent request failed: unknown realserver web1 (status 404)');
+      };
+      const { realservers, failures } = await run({ waitMs });
+      expect(lb1.overrides).toHaveLength(1);
+      expect(realservers).toMatchObject([{ outcome: 'unknown', left: [{ director: 'lb1' }] }]);
+      expect(failures).toMatchObject([{ host: 'lb2', kind: 'failed', knows: false }]);
+    },
+  );
 
   it('reports a director whose kernel still has a non-zero weight', async () => {
     const { lb1, run } = cluster();
@@ -236,14 +239,23 @@ describe('drain with waiting', () => {
     lb1.errors = Array.from({ length: 4 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
     expect({ realservers, failures }).toMatchObject({ realservers: [{ outcome: 'empty', seconds: 4 }], failures: [] });
-    expect(progress[0]).toMatch(/: 0 connections left .*; lb1 is not responding$/);
+    expect(progress[0]).toMatch(/: 0 connections left .*; lb1: .*not running$/);
+  });
+
+  it('blames the director, and not the clients, if it does not answer at the timeout', async () => {
+    const { lb1, run } = cluster();
+    lb1.errors = Array.from({ length: 100 }, () => agentDown('lb1'));
+    expect(await run({ waitMs: 5_000 })).toMatchObject({
+      realservers: [{ outcome: 'unknown' }],
+      failures: [{ host: 'lb1' }],
+    });
   });
 
   it('drops and reports an agent that stays unresponsive', async () => {
     const { lb1, run } = cluster();
     lb1.errors = Array.from({ length: 100 }, () => agentDown('lb1'));
     const { realservers, failures } = await run();
-    expect(realservers).toMatchObject([{ outcome: 'empty', seconds: 30 }]);
+    expect(realservers).toMatchObject([{ outcome: 'unknown', seconds: 30 }]);
     expect(failures).toMatchObject([{ host: 'lb1', kind: 'failed', knows: true }]);
   });
 
@@ -257,7 +269,7 @@ describe('drain with waiting', () => {
       lb2.counts = { web1: {} };
     });
     const { realservers, failures } = await run();
-    expect(realservers).toMatchObject([{ outcome: 'empty', seconds: 8, left: [{ director: 'lb2' }] }]);
+    expect(realservers).toMatchObject([{ outcome: 'unknown', seconds: 8, left: [{ director: 'lb2' }] }]);
     expect(failures).toMatchObject([{ host: 'lb1', kind: 'unreachable', knows: true }]);
   });
 

@@ -5,7 +5,7 @@ import {
   planFailover,
 } from '../../../../src/controller/cluster/failover/failover-plan.ts';
 import type { AgentState, InstanceState } from '../../../../src/model/status/agent-state.ts';
-import type { DirectorView } from '../../../../src/model/status/status-tables.ts';
+import type { DirectorView } from '../../../../src/model/status/director-view.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { planFailover, UnfitTargetError } from '../../../../src/controller/cluster/failover/failover-plan.ts';
 import { requireWorkingPaths } from '../../../../src/controller/cluster/failover/verify-failover.ts';
-import type { DirectorView } from '../../../../src/model/status/status-tables.ts';
+import type { DirectorView } from '../../../../src/model/status/director-view.ts';
 import { loadConfig, NOT_FOUND, view } from '../verify/director-views.ts';
 
 const config = loadConfig();

@@ -20,7 +20,11 @@ function scripts(name: string) {
   const folder = join(top, name);
   const now = String(Math.floor(Date.now() / 1000));
   const run = (script: string, ...args: string[]): string =>
-    execFileSync('/bin/sh', ['-c', script, 'sh', folder, ...args], { encoding: 'utf8' });
+    execFileSync(
+      '/bin/sh',
+      ['-c', script.replaceAll('/run/systemd/shutdown/scheduled', `${folder}.scheduled`), 'sh', folder, ...args],
+      { encoding: 'utf8' },
+    );
   const look = (seen = 0) => parseCommandStatus(run(POLL_SCRIPT, String(seen)));
   return {
     folder,
@@ -53,12 +57,28 @@ describe('a detached command', () => {
     await ended();
     expect([start('true'), finished('true'), finished('false'), finished('true', 90_000)]).toEqual([
       'done',
-      'done',
+      expect.stringMatching(/^done \d+$/),
       '',
       '',
     ]);
     forget();
     expect(finished('true')).toBe('');
+  });
+});
+
+describe('a scheduled reboot', () => {
+  const schedule = (usec: number) => `USEC=${usec}\nWARN_WALL=1\nMODE=reboot\n`;
+
+  it.each([
+    ['M9: is ignored if it was there before the command', 1, null, false],
+    ['counts if the command has asked for it', null, 2, true],
+    ['counts if the command has changed its time', 1, 2, true],
+  ])('%s', async (_title, before, asked, isGoingDown) => {
+    const { folder, start, ended, look } = scripts(`scheduled-${before}-${asked}`);
+    if (before !== null) writeFileSync(`${folder}.scheduled`, schedule(before));
+    start(asked === null ? 'true' : `printf '${schedule(asked)}' >'${folder}.scheduled'`);
+    await ended();
+    expect(look()).toMatchObject({ status: 0, isGoingDown });
   });
 });
 

@@ -32,15 +32,23 @@ export class FakeMaintenanceCluster {
   readonly connections = new Map<string, number>();
   /** The check error of each unhealthy realserver. */
   readonly unhealthy = new Map<string, string>();
+  /** The directors that do not get the drains of lb1. */
+  readonly withoutDrains = new Set<string>();
   readonly unresponsive = new Set<string>();
   /** The failures that the verification finds, by host. The key `cluster` is for the verification at the end. */
   readonly faults = new Map<string, string>();
   master = 'lb1';
   /** The resyncs that lb2 reports once it is MASTER. */
   successorResyncs: AgentState['resync'] = undefined;
+  /** The resyncs that a BACKUP reports. */
+  backupResyncs: AgentState['resync'] = undefined;
+  /** Called before each request to an agent, and may throw. */
+  onRequest: (director: string, path: string) => void = () => {};
+  onPause: () => void = () => {};
   /** The result of the work by host. The default is success. */
   readonly ends = new Map<string, WorkResult>();
-  readonly finished = new Set<string>();
+  /** When an earlier run finished the work, by host. */
+  readonly finished = new Map<string, number>();
   onWork: (host: string) => void = () => {};
   isStopping = false;
   readonly broken = new AbortController();
@@ -49,6 +57,7 @@ export class FakeMaintenanceCluster {
     now: () => this.nowMs,
     pause: async (ms) => {
       this.nowMs += ms;
+      this.onPause();
     },
   };
 
@@ -102,7 +111,8 @@ export class FakeMaintenanceCluster {
       : [{ ...subject, code: 'path.probe_failed', severity: 'failure', message, hints: [] }];
   }
 
-  private readonly verifier: MaintenanceVerifier = {
+  readonly verifier: MaintenanceVerifier = {
+    listFindings: async () => [...this.faults.keys()].flatMap((key) => this.findFaults(key)),
     verifyRealserver: async ({ realserver }) => this.findFaults(realserver),
     verifyDirector: async (director) => this.findFaults(director),
     verifyCluster: async () => ({ passed: !this.faults.has('cluster'), findings: this.findFaults('cluster') }),
@@ -159,8 +169,8 @@ export class FakeMaintenanceCluster {
           instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null })],
         },
         checks,
-        resync: director === 'lb2' && state === 'MASTER' ? this.successorResyncs : undefined,
-        overrides: this.overrides,
+        resync: director === 'lb2' && state === 'MASTER' ? this.successorResyncs : this.backupResyncs,
+        overrides: this.withoutDrains.has(director) ? [] : this.overrides,
       },
     );
   }
@@ -168,8 +178,12 @@ export class FakeMaintenanceCluster {
   private createAgent(name: string): DirectorAgent {
     return {
       name,
-      state: async () => this.getState(name),
+      state: async () => {
+        this.onRequest(name, '/v1/state');
+        return this.getState(name);
+      },
       post: async (path, body) => {
+        this.onRequest(name, path);
         if (path === '/v1/yield') this.master = name === 'lb1' ? 'lb2' : 'lb1';
         if (/drain$|weight$/.test(path) && name === 'lb1') this.handleDrainRequest(path, body as DrainRequestBody);
       },

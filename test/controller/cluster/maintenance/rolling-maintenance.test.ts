@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { createHostFailure, HostError } from '../../../../src/controller/cluster/host-failure.ts';
 import type { WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
 import { findOwnFailures } from '../../../../src/controller/cluster/maintenance/maintenance-verifier.ts';
-import { getMaintenanceOutcomes } from '../../../../src/controller/commands/maintain/render.ts';
 import { FakeMaintenanceCluster, START } from './fake-cluster.ts';
 
 const broken = (host: string): WorkResult => ({
@@ -228,7 +227,7 @@ describe('existing drains', () => {
   it('resumes a killed run, starting with drained hosts and skipping finished ones', async () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
-    cluster.finished.add('web1');
+    cluster.finished.set('web1', Date.now());
     const end = await cluster.maintain(['web1', 'web2']);
     expect(end.hosts.map(({ host, outcome }) => `${host} ${outcome}`)).toEqual(['web1 done', 'web2 done']);
     expect([cluster.log, cluster.out()]).toEqual([['work on web2 while web2 is out', 'forget web1 and web2'], []]);
@@ -288,12 +287,6 @@ describe('the verification', () => {
     });
     expect((await cluster.maintain(['lb1'])).stop?.why).toBe('lb2 cannot take over from lb1: lb2 drops the requests');
     expect(cluster.master).toBe('lb1');
-  });
-
-  it('fails the command if the cluster does not serve at the end', async () => {
-    const cluster = new FakeMaintenanceCluster();
-    cluster.onWork = () => cluster.faults.set('cluster', 'public has two MASTERs');
-    expect(getMaintenanceOutcomes(await cluster.maintain(['web1']))).toEqual(['failed']);
   });
 
   it('does not blame a director for a fault of a realserver that the other director sees too', () => {

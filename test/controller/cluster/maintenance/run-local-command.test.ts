@@ -77,7 +77,7 @@ describe('a local command', () => {
       outcome: 'failed',
       failure: { message: 'b: the command exited with code 4: no space' },
     });
-    expect(await work.finished(['a', 'b'])).toEqual(new Set());
+    expect(await work.finished(['a', 'b'])).toEqual(new Map());
     await work.perform(['a'], context());
     expect(read('log')).toBe('a,b\na\n');
   });
@@ -86,10 +86,10 @@ describe('a local command', () => {
     const { createWork, context, jobs } = setUp();
     const work = createWork(': $VERSION', { VERSION: '1' });
     await work.perform(['a', 'b'], context());
-    expect(await createWork(': $VERSION', { VERSION: '2' }).finished(['a'])).toEqual(new Set());
-    expect(await createWork('true').finished(['a'])).toEqual(new Set());
+    expect(await createWork(': $VERSION', { VERSION: '2' }).finished(['a'])).toEqual(new Map());
+    expect(await createWork('true').finished(['a'])).toEqual(new Map());
     await work.forget(['a']);
-    expect(await work.finished(['a', 'b'])).toEqual(new Set(['b']));
+    expect(await work.finished(['a', 'b'])).toEqual(new Map([['b', expect.closeTo(Date.now(), -6)]]));
     await work.forget(['b']);
     expect(readdirSync(jobs.folder)).toEqual([]);
   });
@@ -111,7 +111,7 @@ describe('a local command', () => {
     expect((await results).get('a')?.outcome).toBe(outcome);
     const stat = `/proc/${read('pid').trim()}/stat`;
     await expect.poll(() => !existsSync(stat) || readFileSync(stat, 'utf8').includes(') Z')).toBe(true);
-    expect(await work.finished(['a'])).toEqual(new Set());
+    expect(await work.finished(['a'])).toEqual(new Map());
   });
 
   it('is awaited by a resumed run, which starts it only for the other hosts', async () => {

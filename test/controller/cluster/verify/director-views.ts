@@ -1,6 +1,6 @@
 /** Builds the states of the two directors of a small DR cluster. lb1 is MASTER. */
 import type { AgentState, CheckState, InstanceState } from '../../../../src/model/status/agent-state.ts';
-import type { DirectorView } from '../../../../src/model/status/status-tables.ts';
+import type { DirectorView } from '../../../../src/model/status/director-view.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 

@@ -64,6 +64,7 @@ async function askEveryCommand(config, views) {
     connections: { views: async () => views },
     verifier: { verifyDirector: async () => [] },
     timeoutMs: 0,
+    stopping: () => false,
     reporter: { doing() {} },
     signal: new AbortController().signal,
     time: { now: () => nowMs++, pause: async () => {} },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { judgeVerification } from '../../../../src/controller/cluster/verify/verdict.ts';
-import type { DirectorView } from '../../../../src/model/status/status-tables.ts';
+import type { DirectorView } from '../../../../src/model/status/director-view.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 import { loadConfig, NOT_FOUND, SHOP, view } from './director-views.ts';
 

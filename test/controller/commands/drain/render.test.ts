@@ -5,10 +5,11 @@ import { createHostFailure } from '../../../../src/controller/cluster/host-failu
 import {
   buildDrainDocument,
   buildUndrainDocument,
-  printDirectorFailures,
-  printDrainResult,
+  listDirectorProblems,
   printUndrainResult,
+  reportDrainResult,
 } from '../../../../src/controller/commands/drain/render.ts';
+import { finishCommand } from '../../../../src/controller/output/command-result.ts';
 import { createOutput } from '../../../../src/controller/output/output.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
@@ -18,6 +19,9 @@ function captureOutput(print: (output: ReturnType<typeof createOutput>) => void)
   print(createOutput({}, { out: sink('out'), err: sink('err'), env: { NO_COLOR: '1' } }));
   return streams;
 }
+
+const printDrainResult = (output, ...args) => finishCommand(output, reportDrainResult(output, ...args), {});
+const printDirectorFailures = (output, ...args) => finishCommand(output, listDirectorProblems(...args), {});
 
 const LEFT = [
   { director: 'lb1', active: 2, inactive: 3, persistent: 0 },
@@ -45,11 +49,10 @@ describe('drain output', () => {
       'err',
       'error: web1 is not empty after 10 min and stays drained; remaining: 2 connections (192.0.2.7:50000, …)\n',
     ],
-    ['interrupted', 'err', 'warning: web1 stays drained; remaining: 2 connections (192.0.2.7:50000, …)\n'],
+    ['interrupted', 'err', 'error: web1 stays drained; remaining: 2 connections (192.0.2.7:50000, …)\n'],
     ['timeout', 'err', '--on-timeout continue'],
     ['continued', 'out', 'web1 is drained, with 2 connections (192.0.2.7:50000, …) left after 10 min\n'],
     ['ended', 'err', 'error: web1 is no longer drained: the drain was removed or has expired; '],
-    ['unknown', 'err', 'error: cannot check whether web1 is empty: all directors have stopped responding\n'],
   ])('reports the outcome %s', (outcome, stream, text) => {
     expect(
       captureOutput((output) => printDrainResult(output, createDrainResult(outcome), 600_000, []))[stream],
@@ -74,15 +77,17 @@ it('repeats --service and -t in the suggested commands', () => {
   expect(err).toContain("lvsctl undrain web1 --service http -t 'my shop.yaml'\n");
 });
 
-it('reports that the connections of an unreachable director are unknown', () => {
-  const empty = { ...createDrainResult('empty'), left: LEFT.slice(1) };
-  expect(captureOutput((output) => printDrainResult(output, empty, 600_000, ['lb1'])).out).toBe(
-    'web1 is drained and empty after 12.3 s on lb2; its connections on lb1 are unknown\n',
-  );
+it('claims nothing if no director has confirmed the drain', () => {
+  expect(
+    captureOutput((output) => printDrainResult(output, createDrainResult('unknown'), 600_000, ['lb1', 'lb2'])),
+  ).toEqual({
+    out: '',
+    err: 'warning: no director can tell whether web1 is drained\n',
+  });
 });
 
 it('warns that a director that missed the drain may still send traffic', () => {
-  const drained = { ...createDrainResult('drained'), left: LEFT.slice(1) };
+  const drained = { ...createDrainResult('drained'), outcome: 'unknown', left: LEFT.slice(1) };
   expect(captureOutput((output) => printDrainResult(output, drained, null, ['lb1'])).out).toBe(
     'web1 is drained on lb2, but may still get new connections from lb1; remaining connections: none on lb2\n',
   );

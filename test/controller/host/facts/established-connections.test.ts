@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { withoutProbes } from '../../../../src/controller/cluster/failover/unsynced-connections.ts';
 import {
   type Endpoint,
   establishedFact,
@@ -116,4 +117,10 @@ it("does not count the old MASTER's own probes as unsynced", () => {
   const successor = { connections: new Map(), isWhole: true };
   expect(findUnsyncedConnections(successor, old, [address('10.77.1.11')])).toEqual([]);
   expect(findUnsyncedConnections(successor, old, [address('10.77.1.12')])).toHaveLength(1);
+});
+
+it("leaves out the copy of another director's probe, but no other connection from that director", () => {
+  const keys = ['0A4D010C F2FA 0A4D0164 0050', '0A4D010C 9000 0A4D0164 0050', '0A4D01C9 F2FA 0A4D0164 0050'];
+  const listed = { connections: new Map(keys.map((key) => [key, '0A4D0117'])), isWhole: true };
+  expect([...withoutProbes(listed, [address('10.77.1.12')]).connections.keys()]).toEqual(keys.slice(1));
 });

@@ -18,6 +18,7 @@ import { routesFact } from '../../../../src/controller/host/facts/routes.ts';
 import { parseSysctls, toSysctlPath } from '../../../../src/controller/host/facts/sysctls.ts';
 import { unitsFact } from '../../../../src/controller/host/facts/systemd-units.ts';
 import { tunnelsFact } from '../../../../src/controller/host/facts/tunnels.ts';
+import { AGENT_QUERY } from '../../../../src/controller/host/operations/required-host-facts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'facts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -108,7 +109,9 @@ describe.each(SHELLS)('%s', (shell, options) => {
     symlinkSync(join(root, 'releases/bb'), join(root, 'current'));
     const key = join(root, 'exchange.key');
     writeFileSync(key, `${'0'.repeat(32)}\n${'1'.repeat(64)}\n`);
-    const facts = agentFact.parse(run(agentFact.script({ root, socket: root, command: '/bin/sh', exchangeKey: key })));
+    const facts = agentFact.parse(
+      run(agentFact.script({ ...AGENT_QUERY, root, socket: root, command: '/bin/sh', exchangeKey: key })),
+    );
     expect(facts).toMatchObject({
       current: 'bb',
       releases: ['aa', 'bb'],
@@ -224,7 +227,7 @@ FWM  00000006 wlc persistent 360 FFFFFFFF
     const empty = { interfaces: ['none'], socket: '/none', root: join(folder, 'nowhere') };
     expect(conflictsFact.parse(run(conflictsFact.script(empty)))).toMatchObject({ networkd: {}, services: [] });
     const nowhere = join(folder, 'nowhere');
-    const query = { root: nowhere, socket: nowhere, command: nowhere, exchangeKey: nowhere };
+    const query = { ...AGENT_QUERY, root: nowhere, socket: nowhere, command: nowhere, exchangeKey: nowhere };
     expect(agentFact.parse(run(agentFact.script(query)))).toMatchObject({
       silence: 'it is not running',
       exchangeKey: null,

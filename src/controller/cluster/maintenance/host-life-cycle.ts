@@ -1,0 +1,162 @@
+/**
+ * Takes hosts out of service for a maintenance, and brings them back. This covers drains, withdrawals and MASTER roles.
+ *
+ * Before the work begins, a run that stops undoes its own drains and withdrawals. After that, only a passed test
+ * returns a host. A host that an earlier run left out of service counts as worked on. A MASTER role never moves back,
+ * because each move puts connections at risk.
+ */
+
+import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
+import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
+import { isRead, isUnread, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
+import type { RealserverDrainResult } from '../drain/drain.ts';
+import { findMaintenanceDrains, formatMaintenanceReason } from '../drain/maintenance-drains.ts';
+import type { FailoverMove } from '../failover/failover-move.ts';
+import { listDrainTargets, type MaintainedHost } from './batches.ts';
+import { type DirectorWait, fetchAllStates, fetchAllViews } from './director-connections.ts';
+import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
+import type { MaintenanceOptions } from './maintenance-options.ts';
+import type { HostProblem } from './maintenance-verifier.ts';
+import { evacuateDirector } from './move-master-roles.ts';
+import { formatStepNumber } from './step-progress.ts';
+import { waitUntilReady } from './wait-until-ready.ts';
+import {
+  announceAfterMaintenance,
+  checkWithdrawal,
+  findMaintenanceWithdrawals,
+  type MaintenanceWithdrawal,
+  withdrawForMaintenance,
+} from './withdraw-for-maintenance.ts';
+
+export type MaintenanceDrain = Pick<OverrideState, 'realserver' | 'owner' | 'since' | 'reason'>;
+export type MovedRole = Pick<FailoverMove, 'instances' | 'from' | 'to'>;
+
+/** What is not as before at the end of a run. Drains and withdrawals of earlier runs are included. */
+export interface Leftovers {
+  readonly drained: readonly MaintenanceDrain[];
+  readonly withdrawn: readonly MaintenanceWithdrawal[];
+  readonly moved: readonly MovedRole[];
+  /** For these directors, the lists show what this run has asked for and not taken back. */
+  readonly unread: readonly UnreadDirector[];
+}
+
+/** Lists the hosts that a maintenance has drained or withdrawn. */
+export function listHostsOutOfService(states: readonly AgentState[]): Set<string> {
+  return new Set([
+    ...findMaintenanceDrains(states).map(({ realserver }) => realserver),
+    ...findMaintenanceWithdrawals(states).map(({ director }) => director),
+  ]);
+}
+
+export class HostLifeCycle {
+  readonly #run: MaintenanceOptions;
+  /** The hosts that this run has begun to take out, until every director has confirmed their return. */
+  readonly #out = new Map<MaintainedHost, { readonly since: number; readonly isInherited: boolean }>();
+  readonly #moved: MovedRole[] = [];
+
+  constructor(run: MaintenanceOptions) {
+    this.#run = run;
+  }
+
+  /**
+   * Drains the hosts, moves their MASTER roles and withdraws them. If the work may not start, also because of an
+   * exception, this is undone.
+   * @returns the drains once the work may start, otherwise the reason why it may not
+   */
+  async takeOut(hosts: readonly MaintainedHost[]): Promise<readonly RealserverDrainResult[] | HostProblem> {
+    const earlier = listHostsOutOfService(await fetchAllStates(toDirectorWait(this.#run)));
+    for (const host of hosts) this.#out.set(host, { since: Date.now(), isInherited: earlier.has(host.name) });
+    let isOut = false;
+    try {
+      const result = await this.#removeTraffic(hosts);
+      isOut = !('why' in result);
+      return result;
+    } finally {
+      if (!isOut) await this.#undo(hosts.filter((host) => !this.#out.get(host)?.isInherited));
+    }
+  }
+
+  /** @returns null once the host has passed its tests and is in service, otherwise the reason why it is not */
+  async testAndReturn(host: MaintainedHost): Promise<HostProblem | null> {
+    const run = this.#run;
+    const problem = await waitUntilReady(run, host);
+    if (problem !== null) return problem;
+    // The first Ctrl-C lets the host return.
+    const wait = { ...toDirectorWait(run), stopping: () => run.signal.aborted };
+    for (const note of await undrainAfterMaintenance(run, await fetchAllViews(wait), listDrainTargets([host])))
+      run.reporter.line(note);
+    const why = host.isDirector
+      ? await announceAfterMaintenance({ ...run, ...wait, director: host.name, warn: run.reporter.warn })
+      : null;
+    this.#out.delete(host);
+    return why === null ? null : { why, hints: [] };
+  }
+
+  async listLeftovers(): Promise<Leftovers> {
+    const { config, connections, owner, work } = this.#run;
+    const views = await connections
+      .views()
+      .catch((error: Error) => config.directors.map(({ name }) => ({ director: name, silence: error.message })));
+    const [states, unread] = [listReadStates(views), views.filter(isUnread)];
+    const [drained, withdrawn]: [MaintenanceDrain[], MaintenanceWithdrawal[]] = [
+      findMaintenanceDrains(states),
+      findMaintenanceWithdrawals(states),
+    ];
+    for (const [{ name, drainTarget }, { since }] of unread.length === 0 ? [] : this.#out) {
+      const request = { owner, since, reason: formatMaintenanceReason(work.what) };
+      if (drainTarget !== null && !drained.some(({ realserver }) => realserver === name))
+        drained.push({ realserver: name, ...request });
+      if (listAnnouncementsOf(config, name).length > 0 && unread.some(({ director }) => director === name))
+        withdrawn.push({ director: name, ...request });
+    }
+    return { drained, withdrawn, moved: this.#moved, unread };
+  }
+
+  async #removeTraffic(hosts: readonly MaintainedHost[]): Promise<readonly RealserverDrainResult[] | HostProblem> {
+    const run = this.#run;
+    const { owner, reporter, stopping, verifier, work } = run;
+    const context = {
+      ...run,
+      doing: (host: string, what: string): void => reporter.doing(host, `${formatStepNumber('draining')}, ${what}`),
+      warn: reporter.warn,
+      timeoutMs: run.drainTimeoutMs ?? run.timeoutMs,
+    };
+    const drains = await drainForMaintenance(
+      { ...context, onTimeout: run.onDrainTimeout, note: reporter.line, what: work.what },
+      listDrainTargets(hosts),
+    );
+    if ('why' in drains) return drains;
+    const onMoved = ({ instances, from, to }: FailoverMove): void => void this.#moved.push({ instances, from, to });
+    for (const { name } of hosts.filter(({ isDirector }) => isDirector && !stopping())) {
+      const own = { ...context, director: name };
+      const blocker =
+        (await checkWithdrawal(own, verifier)) ??
+        (await evacuateDirector({ ...own, resyncTimeoutMs: run.timeoutMs, onMoved })) ??
+        (stopping() ? null : await withdrawForMaintenance(own, owner, work.what));
+      if (blocker !== null) return blocker;
+    }
+    return stopping() ? { why: 'interrupted', hints: [] } : drains;
+  }
+
+  /** It does not wait for a director that is unread, because peer sync brings it the end of a drain. */
+  async #undo(hosts: readonly MaintainedHost[]): Promise<void> {
+    const run = this.#run;
+    if (hosts.length === 0) return;
+    try {
+      const views = await run.connections.views();
+      for (const { director } of findMaintenanceWithdrawals(listReadStates(views)))
+        if (hosts.some(({ name }) => name === director))
+          await run.connections.agents().get(director)?.post('/v1/announce', {});
+      await undrainAfterMaintenance(run, views.filter(isRead), listDrainTargets(hosts));
+      if (views.every(isRead)) for (const host of hosts) this.#out.delete(host);
+    } catch (error) {
+      const names = hosts.map(({ name }) => name).join(', ');
+      run.reporter.warn(`cannot return ${names} to service: ${(error as Error).message}`);
+    }
+  }
+}
+
+/** Returns the settings for a wait for the directors that ends with the first Ctrl-C. */
+export function toDirectorWait({ connections, reporter, stopping, time }: MaintenanceOptions): DirectorWait {
+  return { connections, doing: reporter.doing, stopping, time };
+}

@@ -1,0 +1,47 @@
+/** The input of a maintenance run. */
+import type { Config } from '../../../model/config/config.ts';
+import type { BatchSize } from '../batch-size.ts';
+import type { TimeoutAction } from '../drain/drain-plan.ts';
+import type { OpenRealserver } from '../drain/realserver-sockets.ts';
+import type { PollClock } from '../poll-clock.ts';
+import type { MaintainedHost } from './batches.ts';
+import type { DirectorConnections } from './director-connections.ts';
+import type { MaintenanceWork } from './maintenance-task.ts';
+import type { MaintenanceVerifier } from './maintenance-verifier.ts';
+
+export interface MaintenanceOptions {
+  readonly config: Config;
+  readonly hosts: readonly MaintainedHost[];
+  readonly connections: DirectorConnections;
+  readonly work: MaintenanceWork;
+  readonly verifier: MaintenanceVerifier;
+  readonly owner: string;
+  readonly serial: readonly BatchSize[];
+  readonly maxFail: number;
+  /**
+   * The timeout for each wait: for draining, the maintenance work, health checks and the paths. If null,
+   * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for health
+   * checks, and 30 seconds for the paths.
+   */
+  readonly timeoutMs: number | null;
+  /** Replaces `timeoutMs` for the drain. */
+  readonly drainTimeoutMs: number | null;
+  /** If null, the `drain.on_timeout` of the services decides. */
+  readonly onDrainTimeout: TimeoutAction | null;
+  readonly openRealserver: OpenRealserver;
+  readonly reporter: MaintenanceReporter;
+  /** Returns true once no new work may start. */
+  readonly stopping: () => boolean;
+  /** Aborts all waiting. */
+  readonly signal: AbortSignal;
+  readonly time: PollClock;
+}
+
+/** Receives the progress of a maintenance run and the output of its hosts, line by line. */
+export interface MaintenanceReporter {
+  doing(host: string, what: string): void;
+  done(host: string, what: string, finish: 'good' | 'changed' | 'bad' | 'attention'): void;
+  line(text: string): void;
+  warn(message: string): void;
+  onOutput(host: string, line: string): void;
+}

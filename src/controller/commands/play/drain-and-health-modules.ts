@@ -1,0 +1,143 @@
+/** Implements the playbook modules `drain`, which behaves like `lvsctl drain`, and `wait_healthy`. */
+
+import type { Config } from '../../../model/config/config.ts';
+import type { DirectorView } from '../../../model/status/director-view.ts';
+import { withDirectorPool } from '../../cluster/director-pool.ts';
+import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
+import { formatClients } from '../../cluster/drain/drain-messages.ts';
+import { findDrainObjections, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
+import { formatRemaining } from '../../cluster/drain/progress.ts';
+import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
+import { HostError } from '../../cluster/host-failure.ts';
+import { findHostProblem, toHealthSubject } from '../../cluster/maintenance/host-health.ts';
+import { pollUntil } from '../../cluster/poll-clock.ts';
+import type { DrainTaskOptions, ResultsByHost } from '../../playbook/definition/cluster-operations.ts';
+import type { ModuleResult } from '../../playbook/definition/module-result.ts';
+import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
+import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
+import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
+
+export interface TrafficContext {
+  readonly config: Config;
+  readonly options: ClusterOptions;
+  readonly doing: (host: string, what: string) => void;
+  readonly note: (message: string) => void;
+  /** Realservers that this run has drained and not yet undrained. */
+  readonly drainedHosts: Set<string>;
+  readonly stopping: () => boolean;
+  readonly signal: AbortSignal;
+}
+
+export async function drainHosts(
+  context: TrafficContext,
+  hosts: readonly string[],
+  task: DrainTaskOptions,
+): Promise<ResultsByHost> {
+  const names = filterServingHosts(context.config, hosts, task.services);
+  const others = mapAllTo(hosts, { changed: false });
+  if (names.length === 0) return others;
+  const request = { verb: 'drain', names, services: task.services } as const;
+  const work = (session: DirectorSession) => executeDrain(context, session, names, task);
+  return new Map([...others, ...(await withDirectors(context.options, request, work, context.signal))]);
+}
+
+/**
+ * Returns the hosts that are realservers of at least one of the services.
+ * @throws Failure (bad input) if a service is unknown
+ */
+export function filterServingHosts(
+  config: Config,
+  hosts: readonly string[],
+  wanted: readonly string[] | null,
+): string[] {
+  requireDrainTargets(config, { names: [], services: wanted });
+  const selected = config.services.filter(({ name }) => wanted === null || wanted.includes(name));
+  return hosts.filter((host) => selected.some(({ realservers }) => realservers.some(({ name }) => name === host)));
+}
+
+async function executeDrain(
+  { doing, note, stopping, drainedHosts }: TrafficContext,
+  { config, subjects, states, agents, absent, openRealserver }: DirectorSession,
+  names: readonly string[],
+  { check, wait, timeoutMs, onTimeout, reason, force }: DrainTaskOptions,
+): Promise<ResultsByHost> {
+  const why = force ? [] : [...absent.map(({ message }) => message), ...findDrainObjections(config, states, subjects)];
+  if (why.length > 0) return mapAllTo(names, createFailedResult(`nothing was drained: ${why.join('; ')}`));
+  const orders = planWorkDrains(states, subjects, reason, (text) => text === reason);
+  const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
+  if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
+  for (const name of names.filter(isNew)) drainedHosts.add(name);
+  const { realservers, failures, warnings } = await drain({
+    targets: subjects,
+    requests: orders,
+    directors: agents,
+    absent,
+    owner: getOperatorId(),
+    config,
+    doing,
+    note,
+    stopping,
+    openRealserver,
+    onTimeout,
+    waitMs: wait ? (timeoutMs ?? getDrainTimeout(config, subjects)) : null,
+  });
+  const [failure] = failures;
+  if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
+  const shown = warnings.length === 0 ? {} : { shown: warnings.join('; ') };
+  return new Map(
+    realservers.map((result) => [result.realserver, { ...toDrainResult(result, isNew(result.realserver)), ...shown }]),
+  );
+}
+
+function toDrainResult(result: RealserverDrainResult, changed: boolean): ModuleResult {
+  const { outcome, seconds, left, connections } = result;
+  if (outcome === 'drained' || outcome === 'empty' || outcome === 'continued') return { changed, seconds, connections };
+  const why = {
+    timeout: 'timed out waiting for its connections to end; it stays drained',
+    interrupted: 'interrupted; it stays drained',
+    ended: 'the drain was removed or expired while waiting',
+    unknown: 'all directors stopped responding; it stays drained',
+  };
+  const remaining = connections ? formatClients(result) : formatRemaining(left);
+  const hint = outcome === 'timeout' ? '; for connections that never end, set on_timeout: continue' : '';
+  return { ...createFailedResult(`${why[outcome]}; remaining: ${remaining}${hint}`), seconds, connections };
+}
+
+export function mapAllTo(names: readonly string[], result: ModuleResult): ResultsByHost {
+  return new Map(names.map((name) => [name, result]));
+}
+
+export function createFailedResult(msg: string): ModuleResult {
+  return { changed: false, failed: true, msg };
+}
+
+const HEALTH_POLL_INTERVAL_MS = 2_000;
+
+export async function waitUntilHealthy(
+  context: TrafficContext,
+  hosts: readonly string[],
+  timeoutMs: number,
+): Promise<ReadonlyMap<string, string>> {
+  const fromMs = new Map<string, number>();
+  const cluster = await openCluster(context.options, { needsSecrets: false });
+  const { config } = cluster;
+  const listProblems = (views: readonly DirectorView[]): Map<string, string> => {
+    const problems = hosts.map(
+      (name) => [name, findHostProblem(config, views, toHealthSubject(config, name), fromMs)] as const,
+    );
+    return new Map(problems.flatMap(([name, why]) => (why === null ? [] : [[name, why]])));
+  };
+  const unhealthy = await withDirectorPool(cluster, (pool) =>
+    pollUntil({
+      signal: context.signal,
+      intervalMs: HEALTH_POLL_INTERVAL_MS,
+      timeoutMs,
+      read: async () => listProblems(await pool.views()),
+      isDone: ({ size }) => size === 0 || context.stopping(),
+      onWait: (problems) => problems.forEach((why, host) => void context.doing(host, why)),
+    }),
+  );
+  if (unhealthy.size > 0 && (context.stopping() || context.signal?.aborted))
+    throw new HostError(hosts.join(', '), 'interrupted while waiting for health checks');
+  return unhealthy;
+}
