@@ -21,8 +21,12 @@ const REALSERVERS = ['web1', 'web2'] as const;
 const lab = labForTests({ fresh: true, machines: [...DIRECTORS, ...REALSERVERS] });
 const PASSWORD = 'classic1';
 const GATEWAY = '10.77.2.1';
+/** Below the second after which a client repeats its SYN, and about twice the longest measured gap. */
+const MAX_GAP_MS = 900;
 /** Without a shared connection table, a change of MASTER may only break the requests that are under way. */
-const MAX_GAP_MS = 2_500;
+const MAX_FAILED = 3;
+/** The manual allows a few seconds for the way back with an external VIP. */
+const MAX_RETURN_MS = 10_000;
 
 /** Runs lvsctl on the imported topology. */
 type RunOnTopology = (...args: string[]) => Promise<CommandResult>;
@@ -133,6 +137,7 @@ async function importTopology(): Promise<RunOnTopology> {
 /** Sends requests to every VIP until `work` is done and the VIPs are back on their usual directors. */
 async function runUnderLoad(setup: Setup, what: string, work: () => Promise<CommandResult>): Promise<void> {
   const plan = { intervalMs: 20 * Object.keys(setup.masters).length, timeoutMs: 2_500, freshSource: true };
+  const maxFailed = setup.isLossless ? 0 : MAX_FAILED;
   const loads = Object.keys(setup.masters).map((url) => ({ url, requests: startRequests(lab(), url, plan) }));
   const waitForMore = (count: number) =>
     Promise.all(
@@ -157,9 +162,9 @@ async function runUnderLoad(setup: Setup, what: string, work: () => Promise<Comm
     const at = new Date(longestGap.fromMs).toISOString().slice(11, 23);
     const summary = `${setup.folder}, ${what}, ${url}: ${failed} of ${sent} requests failed ${JSON.stringify(causes)}, longest gap ${Math.round(longestGap.ms)} ms at ${at}`;
     console.log(summary);
-    if (setup.hasOutageOnReturn && what.endsWith('--back')) continue;
-    if (setup.isLossless) expect.soft(failed, summary).toBe(0);
-    expect.soft(longestGap.ms, summary).toBeLessThan(MAX_GAP_MS);
+    const hasOutage = setup.hasOutageOnReturn && what.endsWith('--back');
+    expect.soft(failed, summary).toBeLessThanOrEqual(hasOutage ? MAX_RETURN_MS / plan.intervalMs : maxFailed);
+    expect.soft(longestGap.ms, summary).toBeLessThan(hasOutage ? MAX_RETURN_MS : MAX_GAP_MS);
   }
 }
 

@@ -64,13 +64,14 @@ describe('nftables', () => {
     expect(opened.flatMap((packetFilter) => findTraffic('blocked', packetFilter, REQUIRED_TRAFFIC))).toEqual([]);
   });
 
-  it('prints nothing for a ruleset without an IP input chain', () => {
-    expect(
-      runFactScript('table bridge b {\n  chain in {\n    type filter hook input priority 0; policy drop;\n  }\n}'),
-    ).toBe('');
-    expect(
-      runFactScript('table inet marks {\n  chain pre {\n    type filter hook prerouting priority mangle;\n  }\n}'),
-    ).toBe('');
+  it.each([
+    ['bridge', 'input'],
+    ['inet', 'prerouting'],
+  ])('leaves out a %s table with a %s chain', (family, hook) => {
+    const other = `table ${family} other {\n  chain c {\n    type filter hook ${hook} priority 0; policy drop;\n  }\n}`;
+    const printed = runFactScript(`${other}\n${buildClosedRuleset('ip')}`);
+    expect(printed).not.toContain('other');
+    expect(firewallFact.parse(printed).firewall.filters).toHaveLength(1);
   });
 
   it('is opened idempotently by the firewall script, and restored exactly on stop', () => {

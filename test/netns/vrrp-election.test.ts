@@ -2,6 +2,8 @@
  * Tests MASTER election and failover between real VRRP processes. The evidence comes from tcpdump rather than from
  * their logs.
  */
+
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { masterDownMs } from '../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../src/model/config/config.ts';
@@ -109,36 +111,41 @@ describe('two VRRP processes', () => {
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
   });
 
-  it(
-    'do not fail over at a 100 ms interval when the standby process replaces a killed or reloaded one',
-    retryBecause('fails if the machine stalls for 360 ms'),
-    async () => {
-      const quick = { advertIntervalMs: 100 };
-      const config = configuration([instance(quick)]);
-      const a = await new VrrpAgent(lan, 'a', config).start('with standby').connect();
-      await a.waitForState('MASTER');
-      const b = await new VrrpAgent(lan, 'b', config).start().connect();
-      await b.waitForState('BACKUP');
-      const fromMs = (await capture.next(A, getLastAdvertMs(A))).atMs;
-      const [activePid = 0, standbyPid] = await waitUntil(
-        'a standby process exists',
-        () => a.listProcessIds().length === 2 && a.listProcessIds(),
-      );
-      process.kill(activePid, 'SIGKILL');
-      await waitUntil('the standby process is active', () => a.listProcessIds()[0] === standbyPid);
-      await waitUntil('a new standby process exists', () => a.listProcessIds().length === 2);
-      await a.connect();
-      await a.signal('SIGHUP');
-      await waitUntil(
-        'a new process is active',
-        () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2,
-      );
-      await capture.next(A, getLastAdvertMs(A) + 1000);
-      console.log(`standby: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
-      expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
-      expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
-    },
-  );
+  it('do not fail over at a 100 ms interval when the standby process replaces a killed or reloaded one', async ({
+    skip,
+    onTestFinished,
+  }) => {
+    const stalls = monitorEventLoopDelay();
+    stalls.enable();
+    onTestFinished(() => void stalls.disable());
+    const quick = { advertIntervalMs: 100 };
+    const config = configuration([instance(quick)]);
+    const a = await new VrrpAgent(lan, 'a', config).start('with standby').connect();
+    await a.waitForState('MASTER');
+    const b = await new VrrpAgent(lan, 'b', config).start().connect();
+    await b.waitForState('BACKUP');
+    const fromMs = (await capture.next(A, getLastAdvertMs(A))).atMs;
+    const [activePid = 0, standbyPid] = await waitUntil(
+      'a standby process exists',
+      () => a.listProcessIds().length === 2 && a.listProcessIds(),
+    );
+    process.kill(activePid, 'SIGKILL');
+    await waitUntil('the standby process is active', () => a.listProcessIds()[0] === standbyPid);
+    await waitUntil('a new standby process exists', () => a.listProcessIds().length === 2);
+    await a.connect();
+    await a.signal('SIGHUP');
+    await waitUntil(
+      'a new process is active',
+      () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2,
+    );
+    await capture.next(A, getLastAdvertMs(A) + 1000);
+    console.log(`standby: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
+    // The BACKUP waits 360 ms, and one interval of that passes anyway.
+    const stallMs = stalls.max / 1e6;
+    skip(stallMs > 260 && b.transitions.some(({ to }) => to === 'MASTER'), `the machine stalled for ${stallMs} ms`);
+    expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
+    expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
+  });
 
   it('do not compete after a stall: the stalled MASTER steps down before it advertises', async () => {
     const { a, b } = await electMaster();

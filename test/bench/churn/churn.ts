@@ -10,7 +10,7 @@ import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../../vm-lab/traffic.ts';
 import { withFreshLab } from '../fresh-lab.ts';
-import { formatGoal, type Goal } from '../goal.ts';
+import { enforcePromises, formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
@@ -121,7 +121,11 @@ async function churn(lab: Lab, minutes: number): Promise<Goal[]> {
   const { failed, sent } = await requests.report;
   return [
     ...DIRECTORS.flatMap((director) => evaluate(director, samples[director])),
-    { text: `${failed} of ${sent} requests failed in ${samples.lb1.length} rounds`, met: failed === 0 },
+    {
+      text: `${failed} of ${sent} requests failed in ${samples.lb1.length} rounds`,
+      met: failed === 0,
+      isPromise: true,
+    },
   ];
 }
 
@@ -129,5 +133,6 @@ export async function benchChurn(args: readonly string[]): Promise<void> {
   const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   await buildThisTree();
   const goals = await withFreshLab(MACHINES, (lab) => churn(lab, numbers.minutes));
+  enforcePromises(goals);
   console.log(goals.map(formatGoal).join('\n'));
 }

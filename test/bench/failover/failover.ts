@@ -6,12 +6,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { formatGoal } from '../goal.ts';
+import { enforcePromises, formatGoal } from '../goal.ts';
 import { buildThisTree } from '../subject.ts';
 import { type FailoverResults, measureMode } from './measure.ts';
 import { parseOptions, USAGE } from './options.ts';
 import { type BenchPlan, FAULT_DESCRIPTIONS } from './plan.ts';
-import { buildRows, evaluateCpuStressGoals, evaluateGoals } from './summary.ts';
+import { buildRows, evaluateCpuStressGoals, evaluateGoals, evaluateSyncPromise } from './summary.ts';
 import { formatCpuStress, formatTable } from './table.ts';
 
 export async function benchFailover(args: readonly string[]): Promise<void> {
@@ -58,7 +58,8 @@ function createStopCondition({ withinMs }: BenchPlan): () => boolean {
 
 function print(plan: BenchPlan, { rounds, busy }: FailoverResults): void {
   const rows = buildRows(rounds);
-  const goals = [...evaluateGoals(rows), ...evaluateCpuStressGoals(busy)];
+  const goals = [...evaluateGoals(rows), ...evaluateSyncPromise(rounds), ...evaluateCpuStressGoals(busy)];
+  enforcePromises(goals);
   if (plan.json) {
     const machine = { processors: cpus().length, model: cpus()[0]?.model ?? '' };
     console.log(JSON.stringify({ at: new Date().toISOString(), machine, plan, rows, busy, goals, rounds }));

@@ -23,6 +23,7 @@ describe('countLostConnections', () => {
       connectionsLost: 2,
       downloads: 2,
       downloadsLost: 1,
+      syncedLost: 2,
     });
   });
 

@@ -14,6 +14,8 @@ export interface LostConnections {
   readonly connectionsLost: number;
   readonly downloads: number;
   readonly downloadsLost: number;
+  /** Those of both kinds that were old enough to be synced. */
+  readonly syncedLost: number;
 }
 
 /** @param faultStartMs - start of the fault, on the same clock as `openedMs` */
@@ -33,5 +35,6 @@ export function countLostConnections(
     connectionsLost: lost(connections),
     downloads: downloads.length,
     downloadsLost: lost(downloads),
+    syncedLost: lost(early),
   };
 }

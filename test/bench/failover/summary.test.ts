@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LoadMeasurement } from './load.ts';
 import type { Round } from './round.ts';
-import { buildRows, evaluateCpuStressGoals, evaluateGoals } from './summary.ts';
+import { buildRows, evaluateCpuStressGoals, evaluateGoals, evaluateSyncPromise } from './summary.ts';
 
 const MEASURED: LoadMeasurement = {
   gapMs: 300,
@@ -97,6 +97,12 @@ describe('failover goals', () => {
     expect(met(round({ fault: 'hand-over-off' }, { ...nothing, connectionsLost: 1 }))).toEqual([true, false]);
     expect(met(round({ fault, mode: 'tun' }, { ...nothing, downloadsLost: 1 }))).toEqual([true, false]);
     expect(met(round({ fault, mode: 'nat' }, { downloadsLost: 1 }))).toEqual([]);
+  });
+
+  it('promise that lvsctl keeps every synced connection', () => {
+    const losing = (peer) => round({ peer }, { syncedLost: 1 });
+    expect(evaluateSyncPromise([losing('lvsctl')])).toMatchObject([{ met: false, isPromise: true }]);
+    expect(evaluateSyncPromise([losing('keepalived'), round({}, { syncedLost: 0 })])).toMatchObject([{ met: true }]);
   });
 
   it('ignore keepalived rows and failed rounds', () => {

@@ -114,7 +114,11 @@ function evaluateHandOverGoals(ours: Row, label: string): Goal[] {
       text: `${label}: worst gap ${worstGapMs.toFixed(0)} ms ≤ ${PLANNED_GAP_MS} ms`,
       met: worstGapMs <= PLANNED_GAP_MS,
     },
-    { text: `${label}: ${lost} connections lost, ${failed} requests failed (goal: none)`, met: lost + failed === 0 },
+    {
+      text: `${label}: ${lost} connections lost, ${failed} requests failed (goal: none)`,
+      met: lost + failed === 0,
+      isPromise: true,
+    },
   ];
 }
 
@@ -123,4 +127,13 @@ export function evaluateCpuStressGoals(runs: readonly CpuStressResult[]): Goal[]
     const text = `CPU stress for ${seconds} s: ${transitions} false failovers (goal: none)`;
     return peer === 'lvsctl' ? [{ text, met: transitions === 0 }] : [];
   });
+}
+
+/** A connection survives every change of MASTER once it is synced. */
+export function evaluateSyncPromise(rounds: readonly Round[]): Goal[] {
+  const lost = rounds.flatMap(({ peer, measured }) => (peer === 'lvsctl' && measured ? measured.syncedLost : []));
+  const total = lost.reduce((sum, count) => sum + count, 0);
+  return lost.length === 0
+    ? []
+    : [{ text: `${total} synced connections lost (goal: none)`, met: total === 0, isPromise: true }];
 }

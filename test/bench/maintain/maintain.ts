@@ -10,7 +10,7 @@ import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
 import { startLongLivedConnections, startRequests } from '../../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
-import { formatGoal } from '../goal.ts';
+import { formatGoal, reportPromise } from '../goal.ts';
 import { formatNumber, median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
 
@@ -76,6 +76,7 @@ export async function benchMaintain() {
           `release 0.6.0: ${formatNumber(before.seconds)} s, ${formatNumber(before.seconds / typical)} times as long`,
       );
       console.log(formatGoal({ text: `at most ${GOAL_SECONDS} s`, met: longest <= GOAL_SECONDS }));
+      reportPromise('no request fails', failed === 0);
     }
   } finally {
     await stopLab(paths);

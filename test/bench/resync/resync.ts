@@ -23,7 +23,7 @@ import {
   waitUntilReady,
 } from '../../lab/resync/steps.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
-import { formatGoal } from '../goal.ts';
+import { formatGoal, reportPromise } from '../goal.ts';
 import { formatNumber } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
 
@@ -66,7 +66,7 @@ async function measureCrash(lab) {
   const isReady = `ipvsadm -L --daemon | grep -q ^backup && [ "$(ipvsadm -Ln | awk '$1 == "->" && $4 == 1' | wc -l)" = 4 ]`;
   const readReadiness = async () => (await tryRun(lab, 'lb2', ['sh', '-c', isReady])).exitCode;
   await crashAfterReboot(lab, 'keepalived', () => eventually(readReadiness, (code) => code === 0, 60_000));
-  console.log(formatGoal({ text: 'no connection is lost', met: lost === 0 }));
+  reportPromise('no connection is lost', lost === 0);
 }
 
 /** Returns a field of the supervisor's /proc/PID/status in MB. */
@@ -95,10 +95,10 @@ async function measureSize(lab, entries) {
       `${formatNumber(seconds)} s (passes: ${resync.passes}); peak memory above idle: ${formatNumber(masterMb)} MB on ` +
       `the MASTER, ${formatNumber(backupMb)} MB on the BACKUP; ${moves} role changes`,
   );
-  console.log(formatGoal({ text: 'every entry is in the kernel', met: loaded === entries }));
+  reportPromise('every entry is in the kernel', loaded === entries);
   console.log(formatGoal({ text: `at most ${GOAL.seconds} s`, met: seconds <= GOAL.seconds }));
   console.log(formatGoal({ text: `at most ${GOAL.mb} MB more`, met: Math.max(masterMb, backupMb) <= GOAL.mb }));
-  console.log(formatGoal({ text: 'no role moves', met: moves === 0 }));
+  reportPromise('no role moves', moves === 0);
 }
 
 export async function benchResync(args) {

@@ -15,7 +15,7 @@ import { findKernelPids } from '../../../vm-lab/virtual-machine.ts';
 import { lvsctl, topologyPath } from '../../lab/cluster-commands.ts';
 import { withEdited } from '../../lab/layout-commands.ts';
 import { DIRECTORS, openConnections, URL, VIP, waitForNextHops, withoutWeb1 } from '../../lab/scale-out/steps.ts';
-import { formatGoal } from '../goal.ts';
+import { formatGoal, reportPromise } from '../goal.ts';
 import { buildThisTree } from '../subject.ts';
 
 const [IDLE, DOWNLOADS] = [300, 10];
@@ -137,7 +137,10 @@ export async function benchScaleOut() {
     const plain = await createPlainSite(lab);
     for (const change of Object.keys(CHANGES)) await measure(lab, plain, change);
     const isGapShort = results.every(({ gapMs }) => gapMs <= BFD_DETECTION_MS + 100);
-    console.log(formatGoal({ text: 'no connection is lost', met: results.every(({ lost }) => lost === 0) }));
+    reportPromise(
+      'no connection is lost',
+      results.every(({ lost }) => lost === 0),
+    );
     console.log(formatGoal({ text: 'the gap is at most the BFD detection time plus 100 ms', met: isGapShort }));
   } finally {
     await stopLab(paths);

@@ -63,10 +63,10 @@ describe('election', () => {
 
   it('sends advertisements on a fixed schedule without drift', () => {
     const { segment } = electMaster();
-    const times = segment.lan.sent.map(({ atMs }) => atMs);
+    const before = segment.lan.sent.length;
     segment.clock.advance(100_000);
-    const first = times[0] ?? 0;
-    for (const { atMs } of segment.lan.sent) expect((atMs - first) % 1000).toBeCloseTo(0, 3);
+    const offsets = segment.lan.sent.map(({ atMs }) => atMs - segment.lan.sent[0].atMs);
+    expect(offsets).toEqual(Array.from({ length: before + 100 }, (_, index) => expect.closeTo(index * 1000, 3)));
   });
 });
 

@@ -49,8 +49,10 @@ describe('the stored text', () => {
 
   it('has no secret that another value repeats', () => {
     const text = withHeaders('key: s3cr3t-t0ken', BASE.replace('/index.html', '/up?token=s3cr3t-t0ken'));
-    expect(mask(text)).not.toContain('s3cr');
-    expect(reconstructTopology(toLocal(text).config)).not.toContain('s3cr');
+    for (const stored of [mask(text), reconstructTopology(toLocal(text).config)]) {
+      expect(stored).not.toContain('s3cr');
+      expect(stored).toContain('10.77.1.21');
+    }
   });
 
   it('masks every key that takes a secret', () => {
@@ -60,6 +62,7 @@ describe('the stored text', () => {
     );
     expect(findSecrets(toLocal(literal).config)).toSatisfy(({ length }) => length >= 6);
     expect(mask(literal)).not.toContain('s3cr');
+    expect(mask(literal)).toContain('services:');
   });
 
   it('cannot be applied while it has a masked secret', () => {
