@@ -22,8 +22,7 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** The master_down interval of lb2, with 1 s advertisements and priority 100 (RFC 9568 section 6.1). */
 const MASTER_DOWN_MS = 3000 + ((256 - 100) / 256) * 1000;
-/** Enough for a late timer on a busy machine, but not for a missed interval. The benchmark allows 50 ms. */
-const TOLERANCE_MS = 400;
+const TOLERANCE_MS = 50;
 const lab = labForTests();
 
 beforeAll(async () => {

@@ -128,9 +128,8 @@ describe('after every event', { timeout: 300_000 }, () => {
   });
 
   it('repeating an advertisement causes no transition', () => {
-    everyStep(({ after, effects: first, event: one, nowMs }) => {
-      // A stall that this step has found makes its sync group hand over, and the next advertisement completes that.
-      if (one.type !== 'advertisement' || first.some(({ cause }) => cause?.startsWith('VRRP process stalled'))) return;
+    everyStep(({ after, event: one, nowMs }) => {
+      if (one.type !== 'advertisement') return;
       const { effects } = stepRouter(after, one, nowMs);
       expect(effects.filter(({ type }) => type === 'transition')).toEqual([]);
     });
