@@ -22,7 +22,7 @@ const ENDLESS = ['status --watch', 'events --follow'];
 /** These take the cluster lock, so they run one at a time. The last ones change lb2. */
 const LOCKED = [
   'failover', 'withdraw lb1', 'withdraw lb2', 'announce lb2', 'maintain web1 --run true', 'play PLAYBOOK',
-  'migrate lb2 --back --yes', 'apply --yes', 'rollback 1 --yes', 'destroy --limit lb2 --yes',
+  'migrate lb2 --back --yes', 'apply --yes', 'rollback 1 --yes', 'destroy --yes',
 ]; // biome-ignore format: a table
 /** The hosts have no IPVS, so these commands get a topology with a service that is not applied. */
 const NEEDS_SERVICE = /^(drain|undrain|weight|maintain|withdraw|announce)/;
@@ -133,6 +133,12 @@ describe.runIf(userInfo().uid === 0)('a cluster', { timeout: 600_000 }, () => {
         pattern,
       );
       for (const command of WITHOUT_AGENT) expect((await start(command).ended).exitCode).toBe(0);
+    });
+
+    it.each(['lb2', 'web1'])('refuses to remove %s', async (host) => {
+      await signalAgent('STOP');
+      const { exitCode, stderr } = await start(`destroy --limit ${host} --yes`).ended;
+      expect([exitCode, stderr]).toEqual([3, expect.stringContaining('lb2 cannot tell which hosts are in use')]);
     });
 
     it.runIf(inject('soak')).each(LOCKED)('ends lvsctl %s', async (command) => {

@@ -5,11 +5,10 @@ import { formatExportCommand, listUnmanagedRealservers } from '../../model/confi
 import { destroyHosts, listRemainingModules } from '../cluster/destroy/destroy.ts';
 import { planDestroy } from '../cluster/destroy/destroy-host.ts';
 import { findEmptyRealservers } from '../cluster/destroy/empty-realservers.ts';
-import { findInUseReasons, type InUseReason, toUnknownUse } from '../cluster/destroy/hosts-in-use.ts';
+import type { InUseReason } from '../cluster/destroy/hosts-in-use.ts';
 import type { HostFailure } from '../cluster/host-failure.ts';
-import { type ClusterSnapshot, collectAgentStates } from '../cluster/plan/cluster-snapshot.ts';
+import type { ClusterSnapshot } from '../cluster/plan/cluster-snapshot.ts';
 import type { HostPlan } from '../cluster/plan/plan.ts';
-import { listHungDirectors } from '../cluster/read-director.ts';
 import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
 import { describeLeftOver } from '../cluster/removed-hosts/removed-hosts-plan.ts';
 import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
@@ -22,7 +21,7 @@ import {
   refuseUnmanagedSelection,
 } from './context/load-cluster.ts';
 import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
-import { requireHostsUnused } from './context/removal-guards.ts';
+import { listRemovalObstacles, requireHostsUnused } from './context/removal-guards.ts';
 import { runUnderLock } from './context/run-under-lock.ts';
 import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
 import {
@@ -183,7 +182,7 @@ async function buildDestroyPlan(
   snapshot: RefreshableSnapshot,
   isSelected: DestroySelection['isSelected'],
 ): Promise<DestroyPlan> {
-  const { config, hostSnapshots } = snapshot;
+  const { hostSnapshots } = snapshot;
   const selected = hostSnapshots.filter(({ target }) => isSelected?.(target.wanted.host) ?? true);
   const plans = selected.map((reading) => planHostDestroy(reading, snapshot));
   // All directors must be readable, because only they know whether the selected hosts are still in use.
@@ -197,10 +196,7 @@ async function buildDestroyPlan(
   return {
     plans,
     failures,
-    needs: [
-      ...(leaving.length === 0 ? [] : listHungDirectors(hostSnapshots).map(toUnknownUse)),
-      ...findInUseReasons(config, collectAgentStates(hostSnapshots), leaving, empty),
-    ],
+    needs: listRemovalObstacles(snapshot, leaving, empty),
     empty,
     only: plans.map(({ host }) => host),
   };

@@ -3,7 +3,6 @@
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { UnreadDirector } from '../../../model/status/director-view.ts';
 import { countConnections } from '../../../model/status/drain.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
 import { formatRemaining, isDrainedAt } from '../drain/progress.ts';
@@ -36,10 +35,6 @@ export function findInUseReasons(
     ...checkExternalVips(config, states, host),
     ...checkAnnouncements(config, states, host),
   ]);
-}
-
-export function toUnknownUse({ director, silence }: UnreadDirector): InUseReason {
-  return { why: `${director} cannot tell which hosts are in use: ${silence}`, hint: 'lvsctl status' };
 }
 
 function checkAnnouncements(config: Config, states: readonly AgentState[], host: string): InUseReason[] {

@@ -1,8 +1,10 @@
 /** Safety checks that stop a run from removing services or hosts that clients still use (see `--allow-removals`). */
 
+import type { InUseReason } from '../../cluster/destroy/hosts-in-use.ts';
 import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { findRemovals } from '../../cluster/plan/service-removals.ts';
+import { listHungDirectors } from '../../cluster/read-director.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 
@@ -45,12 +47,25 @@ export function requireRemovalsAllowed(
  * @throws Failure (policy) if removing these hosts would affect clients
  */
 export function requireHostsUnused(
-  { config, hostSnapshots }: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   hosts: readonly string[],
   empty: ReadonlySet<string>,
 ): void {
-  const inUseReasons = findInUseReasons(config, collectAgentStates(hostSnapshots), hosts, empty);
+  const inUseReasons = listRemovalObstacles(snapshot, hosts, empty);
   if (inUseReasons.length === 0) return;
   const hints = [...new Set(inUseReasons.map(({ hint }) => hint))];
   throw new Failure(EXIT.policy, `nothing was removed: ${inUseReasons.map(({ why }) => why).join('; ')}`, hints);
+}
+
+/** Lists why the hosts cannot be removed now. A director whose agent hangs may be using any of them. */
+export function listRemovalObstacles(
+  { config, hostSnapshots }: ClusterSnapshot,
+  hosts: readonly string[],
+  empty: ReadonlySet<string>,
+): InUseReason[] {
+  const unknown = (hosts.length === 0 ? [] : listHungDirectors(hostSnapshots)).map(({ director, silence }) => ({
+    why: `${director} cannot tell which hosts are in use: ${silence}`,
+    hint: 'lvsctl status',
+  }));
+  return [...unknown, ...findInUseReasons(config, collectAgentStates(hostSnapshots), hosts, empty)];
 }

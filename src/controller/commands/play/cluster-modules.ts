@@ -14,9 +14,8 @@ import { findAbsentDirectors, isApplyBlocked } from '../../cluster/apply/unavail
 import { destroyHosts } from '../../cluster/destroy/destroy.ts';
 import { planDestroy } from '../../cluster/destroy/destroy-host.ts';
 import { findEmptyRealservers } from '../../cluster/destroy/empty-realservers.ts';
-import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { withHistory } from '../../cluster/history/record-history.ts';
-import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
+import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { listHungDirectors } from '../../cluster/read-director.ts';
 import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
@@ -39,7 +38,7 @@ import {
   type RefreshableSnapshot,
   readCluster,
 } from '../context/load-cluster.ts';
-import { requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
+import { listRemovalObstacles, requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import { describeFailures, printVerification } from '../context/verification.ts';
 import { createFailedResult, drainHosts, type TrafficContext, waitUntilHealthy } from './drain-and-health-modules.ts';
@@ -162,7 +161,7 @@ async function removeHosts(
       hosts.map((host) => [host, buildChangeResult(snapshot, host, (item) => planDestroy(item, snapshot.shared))]),
     );
     const empty = await findEmptyRealservers(snapshot, hosts);
-    const needs = findInUseReasons(config, collectAgentStates(snapshot.hostSnapshots), hosts, empty);
+    const needs = listRemovalObstacles(snapshot, hosts, empty);
     const unreachable = snapshot.hostSnapshots.flatMap((reading) =>
       'failure' in reading && reading.target.wanted.director !== null ? [reading.failure.message] : [],
     );
