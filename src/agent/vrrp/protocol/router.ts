@@ -18,7 +18,7 @@ import type { Router, RouterEvent, RouterStep } from './router-state.ts';
 import { type RouterMaps, RouterTable } from './router-table.ts';
 import { checkStaleMaster, forgetStaleMastersOfOtherStates, recordMasterClaim } from './stale-master.ts';
 import { nextDeadlineMs } from './state-machine.ts';
-import { alignSyncGroups, handOverGroup, reclaimForGroup } from './sync-group.ts';
+import { alignSyncGroups, dispatchAdvertisement, handOverGroup } from './sync-group.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -175,7 +175,5 @@ function onAdvertisement(draft: RouterDraft, event: Extract<RouterEvent, { type:
   draft.staleMasters.delete(event.instance);
   // Stopping the probes opens the gate, which must happen before the advertisement is handled.
   if (stopProbing(draft, event.instance)) applyTracking(draft);
-  const before = draft.get(event.instance);
-  draft.dispatch(event.instance, event);
-  reclaimForGroup(draft, before);
+  dispatchAdvertisement(draft, event.instance, event);
 }

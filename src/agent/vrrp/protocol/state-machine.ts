@@ -185,12 +185,10 @@ export function nextDeadlineMs(instance: Instance): number | null {
  * within that time. If there is no new MASTER, the short wait keeps the outage short.
  */
 function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: number): Step | undefined {
-  const { state, lastAdvertMs, toldIntervalMs, setup, priority } = instance;
-  if (state !== 'MASTER' || lastAdvertMs === null || event.type === 'shutdown') return undefined;
+  if (!isStalled(instance, nowMs) || event.type === 'shutdown') return undefined;
+  const { lastAdvertMs, toldIntervalMs, setup, priority } = instance;
   const limitMs = masterDownMs(setup.version, priority, toldIntervalMs);
-  const silentMs = nowMs - lastAdvertMs;
-  // A unicast instance without peers stays MASTER, because no other router can have taken over.
-  if (silentMs <= limitMs || (setup.transport === 'unicast' && hasNoPeers(setup))) return undefined;
+  const silentMs = nowMs - (lastAdvertMs ?? nowMs);
   const cause = `VRRP process stalled: no advertisement sent for ${Math.round(silentMs)} ms, longer than master_down (${Math.round(limitMs)} ms)`;
   const waitMs = toldIntervalMs + skewMs(setup.version, priority, toldIntervalMs);
   return chain(releaseAddresses(instance), (next) =>
@@ -198,6 +196,13 @@ function stepDownIfStalled(instance: Instance, event: InstanceEvent, nowMs: numb
       ? becomeBackup(next, nowMs, cause, waitMs)
       : leaveMaster(next, next.handingOver, nowMs, cause),
   );
+}
+
+export function isStalled({ state, lastAdvertMs, toldIntervalMs, setup, priority }: Instance, nowMs: number): boolean {
+  if (state !== 'MASTER' || lastAdvertMs === null) return false;
+  if (nowMs - lastAdvertMs <= masterDownMs(setup.version, priority, toldIntervalMs)) return false;
+  // A unicast instance without peers stays MASTER, because no other router can have taken over.
+  return !(setup.transport === 'unicast' && hasNoPeers(setup));
 }
 
 function expireLameDuck(instance: Instance, nowMs: number): Step {

@@ -9,8 +9,9 @@
 
 import { getHandOverDeadlineMs } from './hand-over.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { FoundAddressState, Instance } from './instance-state.ts';
+import type { EventOf, FoundAddressState, Instance } from './instance-state.ts';
 import type { RouterDraft } from './router-draft.ts';
+import { isStalled, step } from './state-machine.ts';
 
 /** Brings all members of each sync group into the same VRRP state, in a single pass over the groups. */
 export function alignSyncGroups(draft: RouterDraft): void {
@@ -35,17 +36,27 @@ export function handOverGroup(draft: RouterDraft, name: string, cause = 'manual 
 }
 
 /**
- * Makes the other members announce their VIPs too, if an instance has just done so against a second MASTER. That
- * MASTER's whole group steps down at once, and a final unicast advertisement is lost if ARP has no answer yet.
- * @param before - the instance before it has received the advertisement
+ * Passes an advertisement to an instance. If the instance keeps its role against a second MASTER, all members announce
+ * their VIPs. That MASTER's whole group steps down at once, and a final unicast advertisement is lost if ARP has no
+ * answer yet. If a member has stalled, the group is about to lose the role, so it steps down instead.
  */
-export function reclaimForGroup(draft: RouterDraft, before: Instance | undefined): void {
-  if (before === undefined || before.setup.syncGroup === null) return;
-  const after = draft.get(before.setup.name);
-  if (after === undefined || !beginsReclaim(before, after)) return;
-  for (const { setup, reclaimAtMs } of draft.list())
-    if (setup.syncGroup === before.setup.syncGroup && reclaimAtMs === null)
-      draft.dispatch(setup.name, { type: 'reclaim' });
+export function dispatchAdvertisement(draft: RouterDraft, name: string, event: EventOf<'advertisement'>): void {
+  const members = listReclaimingMembers(draft, name, event);
+  const stalled = members.filter((member) => isStalled(member, draft.nowMs));
+  for (const { setup } of stalled) draft.dispatch(setup.name, { type: 'time' });
+  if (stalled.length > 0) alignSyncGroups(draft);
+  draft.dispatch(name, event);
+  if (stalled.length > 0) return;
+  for (const { setup, reclaimAtMs } of members)
+    if (setup.name !== name && reclaimAtMs === null) draft.dispatch(setup.name, { type: 'reclaim' });
+}
+
+/** Returns the members of the instance's sync group if the advertisement would make it defend its role. */
+function listReclaimingMembers(draft: RouterDraft, name: string, event: EventOf<'advertisement'>): Instance[] {
+  const instance = draft.get(name);
+  if (instance?.state !== 'MASTER' || instance.setup.syncGroup === null) return [];
+  if (!beginsReclaim(instance, step(instance, event, draft.nowMs).instance)) return [];
+  return draft.list().filter(({ setup }) => setup.syncGroup === instance.setup.syncGroup);
 }
 
 function beginsReclaim(before: Instance, after: Instance): boolean {
@@ -70,7 +81,7 @@ export function adjustFoundStates(
 
 /**
  * Whether a member has changed in a way that its group may have to act on. It lists what `demoteGroup`, `promoteGroup`
- * and `reclaimForGroup` read.
+ * and `dispatchAdvertisement` read.
  */
 export function concernsGroup(before: Instance, after: Instance): boolean {
   return (

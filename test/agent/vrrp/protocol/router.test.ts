@@ -254,6 +254,14 @@ describe('the hand-over of a sync group', () => {
     expect(dispatch(advertEvent('inside', 11), 900)).toEqual(['send inside', 'announce inside']);
   });
 
+  it('steps down for a second MASTER without announcing if another member has stalled', () => {
+    const { dispatch, getInstance } = startAsMaster();
+    dispatch({ type: 'time', scope: { instances: ['public'], skipsGroups: true } }, 3_000);
+    const effects = dispatch(advertEvent('public', 11), 4_000);
+    expect(effects.filter((effect) => effect.startsWith('announce'))).toEqual([]);
+    expect([getInstance('public').state, getInstance('inside').state]).toEqual(['BACKUP', 'BACKUP']);
+  });
+
   it('leaves all members MASTER if no peer takes over', () => {
     const { dispatch, getInstance } = startAsMaster();
     dispatch({ type: 'yield', instance: 'public' }, 100);
