@@ -1,10 +1,15 @@
 /** Safety checks that stop a run from removing services or hosts that clients still use (see `--allow-removals`). */
 
+import type { Config } from '../../../model/config/config.ts';
+import { isRead } from '../../../model/status/director-view.ts';
 import type { InUseReason } from '../../cluster/destroy/hosts-in-use.ts';
 import { findInUseReasons } from '../../cluster/destroy/hosts-in-use.ts';
 import { type ClusterSnapshot, collectAgentStates } from '../../cluster/plan/cluster-snapshot.ts';
 import { findRemovals } from '../../cluster/plan/service-removals.ts';
-import { listHungDirectors } from '../../cluster/read-director.ts';
+import { toDirectorView } from '../../cluster/read-director.ts';
+import type { HostSnapshot } from '../../cluster/read-hosts.ts';
+import { findHeldVip } from '../../cluster/verify/path-finding.ts';
+import { isKeepalivedRunning } from '../../host/operations/keepalived-service.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 
@@ -57,15 +62,30 @@ export function requireHostsUnused(
   throw new Failure(EXIT.policy, `nothing was removed: ${inUseReasons.map(({ why }) => why).join('; ')}`, hints);
 }
 
-/** Lists why the hosts cannot be removed now. A director whose agent hangs may be using any of them. */
+/** Lists why the hosts cannot be removed now. A director with an unknown state may be using any of them. */
 export function listRemovalObstacles(
   { config, hostSnapshots }: ClusterSnapshot,
   hosts: readonly string[],
   empty: ReadonlySet<string>,
 ): InUseReason[] {
-  const unknown = (hosts.length === 0 ? [] : listHungDirectors(hostSnapshots)).map(({ director, silence }) => ({
-    why: `${director} cannot tell which hosts are in use: ${silence}`,
-    hint: 'lvsctl status',
-  }));
+  const unknown = hosts.length === 0 ? [] : hostSnapshots.flatMap((own) => checkUnreadDirector(config, own));
   return [...unknown, ...findInUseReasons(config, collectAgentStates(hostSnapshots), hosts, empty)];
+}
+
+/** A director whose agent is down has no clients, unless it still has a VIP: IPVS then forwards without the agent. */
+function checkUnreadDirector({ instances, externalVips = [] }: Config, host: HostSnapshot): InUseReason[] {
+  if (!('facts' in host) || host.target.wanted.director === null) return [];
+  const view = toDirectorView(host.target.wanted.host, host.facts.agent);
+  if (isRead(view)) return [];
+  const { director, silence, isHung } = view;
+  if (isHung) return [{ why: `${director} cannot tell which hosts are in use: ${silence}`, hint: 'lvsctl status' }];
+  const { addresses } = host.facts.network;
+  // During a migration, the VIPs may be keepalived's.
+  const vips = isKeepalivedRunning(host.facts) ? [] : instances.flatMap((instance) => instance.vips);
+  const held =
+    vips.flatMap(({ address }) => findHeldVip(addresses, address) ?? [])[0] ??
+    addresses.find(({ address }) => externalVips.includes(address));
+  if (held === undefined) return [];
+  const why = `${director} has the VIP ${held.address}, but cannot tell which hosts are in use: ${silence}`;
+  return [{ why, hint: `start the agent with lvsctl apply, or take the VIP off ${director}` }];
 }
