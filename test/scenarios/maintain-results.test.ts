@@ -115,6 +115,18 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
     expect((await second.finish()).exitCode).toBe(0);
   });
 
+  it('does not take the lock again after lock release --force', async () => {
+    const { finish } = await startWork('forced', 'web1', 'web2');
+    expect((await lvsctl('lock', 'release', '--force').ended).exitCode).toBe(0);
+    expect((await lvsctl('maintain', 'web3', '--local', 'true').ended).exitCode).toBe(0);
+    const { exitCode, stderr } = await finish();
+    expect([exitCode, stderr]).toEqual([
+      6,
+      expect.stringMatching(/^error: stopped: .*lvsctl lock release --force.* not started on web2$/m),
+    ]);
+    expect(await listDrained()).toEqual(['web1']);
+  });
+
   it('takes the lock again after all connections broke', async () => {
     const { finish } = await startWork('alone', 'web1', 'web2');
     for (const proxy of proxies) proxy.cut();

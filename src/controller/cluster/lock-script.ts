@@ -144,7 +144,7 @@ fi
 
 /**
  * Builds a script that kills the shell that holds the lock, and removes the lock. The lvsctl run that owned the lock
- * can then make no more changes on this host.
+ * can then make no more changes on this host. Its lock stays under another name, so that it does not reconnect and go on.
  */
 export function buildBreakScript(folder: string): string {
   return `${START_TIME_FUNCTION}
@@ -152,9 +152,18 @@ ${LOCK_FILE_FUNCTIONS}
 if read_lock_file ${folder}/shell; then
   pid=\${v%% *} since=\${v#* }
   start_time "$pid"
-  [ "$at" != "$since" ] || kill -9 "$pid" 2>/dev/null
+  [ "$at" != "$since" ] || { kill -9 "$pid"; mv -T ${folder} "${folder}.ended-$pid-$since"; } 2>/dev/null || :
 fi
 rm -rf ${folder}`;
+}
+
+/** Builds a script that prints `ended` if the lock of the lvsctl run with this token was broken. */
+export function buildEndedScript(folder: string, token: string): string {
+  return `${LOCK_FILE_FUNCTIONS}
+for d in ${folder}.ended-*; do
+  read_lock_file "$d/holder" || :
+  case $v in *'"token":"${token}"'*) echo ended ;; esac
+done`;
 }
 
 /** Builds a script that removes the lock if the lock belongs to the lvsctl run with this token. */

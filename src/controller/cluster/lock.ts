@@ -11,6 +11,7 @@ import { HostError } from './host-failure.ts';
 import {
   buildAcquireScript,
   buildBreakScript,
+  buildEndedScript,
   buildInspectScript,
   buildReleaseScript,
   buildSweepScript,
@@ -99,9 +100,12 @@ export async function acquireLock(
 
 /**
  * Moves a run's lock to its new connection to a director. The shell of the old one may still hold it.
+ * @returns null if an operator has ended the run with `lock release --force`
  * @throws LockHeldError, HostError, ConnectionFailure
  */
-export async function replaceLock(connection: Connection, holder: LockHolder): Promise<Lock> {
+export async function replaceLock(connection: Connection, holder: LockHolder): Promise<Lock | null> {
+  const { steps } = await connection.runScript([{ name: 'ended', text: buildEndedScript(FOLDER, holder.token) }]);
+  if (steps[0]?.stdout.includes('ended')) return null;
   await unlock(connection, buildReleaseScript(FOLDER, holder.token));
   return acquireLock([connection], holder, { waitMs: 0 });
 }

@@ -7,10 +7,6 @@ export class LockLostError extends Error {
   /** The exit code for a held lock. */
   readonly code = 6;
   readonly hints = ['run the same command again when lvsctl lock status shows no holder'];
-
-  constructor(cause: Error) {
-    super(`this run lost the cluster lock together with its connections, and cannot get it back: ${cause.message}`);
-  }
 }
 
 export class PoolLock {
@@ -41,7 +37,7 @@ export class PoolLock {
   /**
    * Locks the new ones among the open connections. A refusal is harmless while another director has been locked all the
    * time: a run that waits for the lock takes it on a rebooted director, but still cannot begin.
-   * @throws LockLostError otherwise, and at every later call
+   * @throws LockLostError otherwise or after `lock release --force`, and at every later call
    */
   renew(open: readonly Connection[]): Promise<void> {
     this.#renewal = this.#renewal.then(() => this.#renew(open));
@@ -56,12 +52,16 @@ export class PoolLock {
     this.#locked = this.#locked.filter((connection) => open.includes(connection));
     if (this.#locked.length === 0) this.#hasGap = true;
     for (const connection of open.filter((own) => !this.#locked.includes(own))) {
-      try {
-        this.#locks.push(await replaceLock(connection, this.#holder));
-        this.#locked = [...this.#locked, connection];
-      } catch (error) {
-        if (this.#hasGap) throw new LockLostError(error as Error);
-      }
+      const lock = await replaceLock(connection, this.#holder).catch(({ message }: Error) => {
+        if (this.#hasGap)
+          throw new LockLostError(
+            `this run lost the cluster lock together with its connections, and cannot get it back: ${message}`,
+          );
+      });
+      if (lock === null) throw new LockLostError('this run was ended with lvsctl lock release --force');
+      if (lock === undefined) continue;
+      this.#locks.push(lock);
+      this.#locked = [...this.#locked, connection];
     }
     if (this.#locked.length === this.#count) this.#hasGap = false;
   }
