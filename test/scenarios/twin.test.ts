@@ -1,11 +1,12 @@
 /** Tests src/agent/native/twin.c, which runs one active and one standby process of a program. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
+import { withRealtimePriority } from '../realtime.ts';
 
 const TWIN = resolve(import.meta.dirname, '../../dist/native', process.arch, 'twin');
 
@@ -97,6 +98,14 @@ describe('twin', () => {
     expect(workers(after)).toEqual([first, spare]);
     // A new standby is started.
     await waitForLog((log) => count(log, 'loaded 1') === 3);
+  });
+
+  it.runIf(userInfo().uid === 0)('gives real-time priority to a process only after it has loaded', async () => {
+    writeProgram(`$(cut -d ' ' -f 40 /proc/$$/stat)`); // rt_priority in proc_pid_stat(5)
+    const [program, ...args] = withRealtimePriority([TWIN, join(folder, 'program')]);
+    child = spawn(program, args, { stdio: 'ignore' });
+    const log = await waitForLog(({ length }) => length === 3);
+    expect(log.map(({ what }) => what).sort()).toEqual(['active 20', 'loaded 0', 'loaded 0']);
   });
 
   it('starts a new standby when the standby dies', async () => {

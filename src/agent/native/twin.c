@@ -5,8 +5,8 @@
  *
  * The standard input of each process is a socket. A process writes `r` to the socket when it has loaded, and then
  * waits. The process receives `g` when it is activated. This happens only after the previous process has been reaped,
- * so two processes are never active at once. The standby runs at normal priority, so that loading does not disturb the
- * active process. On activation, the standby gets twin's own scheduling policy.
+ * so two processes are never active at once. A process loads at normal priority, so that it delays neither the active
+ * process nor the kernel threads that forward packets. On activation, it gets twin's own scheduling policy.
  *
  * If LVS_REALTIME_PRIORITY is set, twin asks for that real-time priority (allowed by LimitRTPRIO in the unit), and goes
  * on without it if the kernel refuses. With CPUSchedulingPolicy in the unit, a refusal would prevent the start.
@@ -71,9 +71,9 @@ static process *find_process(stage wanted) {
   return NULL;
 }
 
-static void exec_child(int link, bool is_standby, const sigset_t *old_mask) {
+static void exec_child(int link, const sigset_t *old_mask) {
   struct sched_param normal = {0};
-  if (is_standby) sched_setscheduler(0, SCHED_OTHER, &normal);
+  sched_setscheduler(0, SCHED_OTHER, &normal);
   /*
    * Make the kernel kill this child when its parent (the twin program) dies. Without the parent, nothing ensures that
    * only one process is active.
@@ -93,7 +93,7 @@ static void start_process(process *self, const sigset_t *old_mask) {
     return;
   }
   pid_t pid = fork();
-  if (pid == 0) exec_child(ends[1], find_process(ACTIVE) != NULL, old_mask);
+  if (pid == 0) exec_child(ends[1], old_mask);
   close(ends[1]);
   if (pid < 0) {
     close(ends[0]);
