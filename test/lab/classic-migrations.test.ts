@@ -134,6 +134,8 @@ async function importTopology(): Promise<RunOnTopology> {
   };
 }
 
+const formatTime = (ms: number) => new Date(ms).toISOString().slice(11, 23);
+
 /** Sends requests to every VIP until `work` is done and the VIPs are back on their usual directors. */
 async function runUnderLoad(setup: Setup, what: string, work: () => Promise<CommandResult>): Promise<void> {
   const plan = { intervalMs: 20 * Object.keys(setup.masters).length, timeoutMs: 2_500, freshSource: true };
@@ -158,9 +160,9 @@ async function runUnderLoad(setup: Setup, what: string, work: () => Promise<Comm
     await Promise.all(loads.map(({ requests }) => requests.stop()));
   }
   for (const { url, requests } of loads) {
-    const { sent, failed, causes, longestGap } = await requests.report;
-    const at = new Date(longestGap.fromMs).toISOString().slice(11, 23);
-    const summary = `${setup.folder}, ${what}, ${url}: ${failed} of ${sent} requests failed ${JSON.stringify(causes)}, longest gap ${Math.round(longestGap.ms)} ms at ${at}`;
+    const { sent, failed, longestGap } = await requests.report;
+    const causes = requests.failures.slice(0, 5).map(({ cause, startedMs }) => `${cause} at ${formatTime(startedMs)}`);
+    const summary = `${setup.folder}, ${what}, ${url}: ${failed} of ${sent} requests failed ${JSON.stringify(causes)}, longest gap ${Math.round(longestGap.ms)} ms at ${formatTime(longestGap.fromMs)}`;
     console.log(summary);
     const hasOutage = setup.hasOutageOnReturn && what.endsWith('--back');
     expect.soft(failed, summary).toBeLessThanOrEqual(hasOutage ? MAX_RETURN_MS / plan.intervalMs : maxFailed);

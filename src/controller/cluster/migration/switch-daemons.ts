@@ -14,6 +14,8 @@ import {
   KEEPALIVED_UNIT,
   type TableRetention,
 } from '../../host/operations/keepalived-service.ts';
+import { buildReleaseHoldsCommand, writeHoldsFile } from '../../host/operations/vrrp-holds.ts';
+import type { Step } from '../../transport/shell/script-step-types.ts';
 import { failHost, reportActivity, runSteps } from '../apply/execute-host-commands.ts';
 import { applyDirector, waitUntilReady } from '../apply/update-directors.ts';
 import { refreshAgent, waitForAgents } from '../apply/wait-for-agents.ts';
@@ -34,6 +36,9 @@ import { formatJournalHint } from './move-vips.ts';
 import { findPreemption, getDeparture, RELAY_MS, withRelay } from './relay-connections.ts';
 
 const POLL_MS = 300;
+const HOLD_OWNER = 'lvsctl migrate';
+/** Enough for a slow start. If lvsctl is killed, the director cannot replace a failed MASTER for the rest of it. */
+const HOLD_MS = 30_000;
 /**
  * How long to wait for the first health check results. It is long enough for the slowest check: one interval plus the
  * retries.
@@ -82,23 +87,36 @@ function chooseTableRetention({ config, migration }: MigrationContext): TableRet
   return isKept ? { ms: 500, isKept } : null;
 }
 
+/**
+ * Starts the agent. If it will preempt another director, a hold keeps it BACKUP until the relay is in place. The relay
+ * cannot start first, because the agent's unit resets the IPVS sysctls.
+ */
 export async function startAgent(context: MigrationContext): Promise<boolean> {
   const { run, host } = context;
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
+  const move = findPreemption(context);
+  const holds = move === null || host.facts.units[AGENT_UNIT]?.active ? [] : [buildStartHoldsStep(move.instances)];
   if (steps.length > 0) {
     reportActivity(run, host, 'starting lvs-agent');
-    if (!(await runSteps(run, host, steps))) return false;
+    if (!(await runSteps(run, host, [...holds, ...steps]))) return false;
     host.changed += steps.length;
   }
-  // The relay starts after the agent, whose unit resets the IPVS sysctls.
-  const isReady = await withRelay(context, findPreemption(context), async (relay) => {
+  const isReady = await withRelay(context, move, async (relay) => {
     await relay.start();
+    const release = { name: AGENT_STEP, commands: [buildReleaseHoldsCommand(HOLD_OWNER)] };
+    if (move !== null && !(await runSteps(run, host, [release]))) return false;
     await relay.finish();
     return waitUntilReady(run, host);
   });
   if (!isReady) return false;
   run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent is running', changes: [] });
   return true;
+}
+
+function buildStartHoldsStep(instances: readonly string[]): Step {
+  const since = Date.now();
+  const hold = { owner: HOLD_OWNER, reason: 'the relay is not ready', since, until: since + HOLD_MS };
+  return { name: 'holds', commands: [writeHoldsFile(instances.map((instance) => ({ instance, ...hold })))] };
 }
 
 /**

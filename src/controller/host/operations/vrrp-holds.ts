@@ -1,6 +1,6 @@
 /**
  * Creates and removes holds. A hold is an instruction to the agent that stops a director from becoming MASTER while
- * `lvsctl apply` changes VRRP settings.
+ * `lvsctl apply` changes VRRP settings, or `lvsctl migrate` starts the agent.
  */
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
@@ -52,11 +52,16 @@ export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date):
     since,
     until: since + HOLD_DURATION_MS,
   }));
+  return writeHoldsFile(holds);
+}
+
+/** @param holds - in the format of the agent's takeover-hold-schema.ts */
+export function writeHoldsFile(holds: readonly object[]): Command {
   return { kind: 'write', path: AGENT_PATHS.holds, mode: 0o600, content: `${JSON.stringify(holds)}\n` };
 }
 
-export function buildReleaseHoldsCommand(): Command {
-  return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner: HOLD_OWNER })}\n`);
+export function buildReleaseHoldsCommand(owner = HOLD_OWNER): Command {
+  return buildAgentRequest('POST', '/v1/release', `${JSON.stringify({ owner })}\n`);
 }
 
 /** Returns the VRRP instances that `lvsctl apply` has forced to stay BACKUP on this director. */

@@ -32,6 +32,24 @@ const daemons = (pair: MigrationPair): string[] =>
 const generations = (pair: MigrationPair) =>
   (['lb1', 'lb2'] as const).map((name) => pair.cluster.host(name).state?.config);
 
+it('holds an agent that will preempt keepalived until the relay is in place', async () => {
+  const config = loadExampleTopology('dr');
+  const instances = config.instances.map((instance) => ({ ...instance, preempt: true }));
+  const pair = new MigrationPair('lb1', { ...config, instances });
+  const lb1 = pair.cluster.host('lb1');
+  const { onConfig } = lb1;
+  const heldAtStart = [];
+  lb1.onConfig = (given) => {
+    heldAtStart.push(...lb1.holds.map(({ instance }) => instance));
+    onConfig(given);
+  };
+  expect(await pair.migrate('lb1')).toBe('done');
+  expect([heldAtStart, lb1.holds]).toEqual([['public'], []]);
+  const { log } = pair.cluster;
+  const afterHold = log.slice(log.indexOf('lb1: holds')).filter((line) => /relay|\/v1\/release/.test(line));
+  expect(afterHold.slice(0, 3)).toEqual(['lb2: relay', 'lb1: relay', 'lb1: /v1/release lvsctl migrate']);
+});
+
 describe('migrating the BACKUP', () => {
   it('does not touch the MASTER', async () => {
     const pair = new MigrationPair();
