@@ -21,7 +21,7 @@ const REALSERVERS = ['web1', 'web2'] as const;
 const lab = labForTests({ fresh: true, machines: [...DIRECTORS, ...REALSERVERS] });
 const PASSWORD = 'classic1';
 const GATEWAY = '10.77.2.1';
-/** Below the second after which a client repeats its SYN, and about twice the longest measured gap. */
+/** Below the second after which a client repeats its SYN. */
 const MAX_GAP_MS = 900;
 /** Without a shared connection table, a change of MASTER may only break the requests that are under way. */
 const MAX_FAILED = 3;
