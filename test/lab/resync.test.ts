@@ -256,6 +256,26 @@ describe('a director that returns', () => {
   });
 });
 
+describe('a MASTER that has inherited connections', () => {
+  const lab = labForTests({ fresh: true });
+  const { run, applyChanged } = createCommands(lab, 'resync/dr-and-nat');
+
+  it('hands over the idle ones that its successor lacks', LONG, async () => {
+    // A NAT service would start a resync at the takeover, which can come before the old MASTER has stepped down.
+    await applyChanged((text) => text.replace('mode: nat', 'mode: dr'));
+    await waitUntilReady(lab(), 'lb2');
+    const rule = 'INPUT -s 10.77.2.23 -p udp --dport 8848 -j DROP';
+    await sh(lab(), 'lb2', `iptables-legacy -I ${rule}`);
+    await fillTables(lab(), 0, 5);
+    await sh(lab(), 'lb2', `iptables-legacy -D ${rule}`);
+    const countEntries = (director) =>
+      sh(lab(), director, "grep -c '^TCP 0A4D09.*ESTABLISHED SYNC' /proc/net/ip_vs_conn_sync || :");
+    await expect.poll(() => Promise.all(['lb1', 'lb2'].map(countEntries)), WAIT).toEqual(['5', '0']);
+    await run('failover', '--to', 'lb2', '--timeout', '20s');
+    expect(await countEntries('lb2')).toBe('5');
+  });
+});
+
 describe('the resync', () => {
   const lab = labForTests({ fresh: true });
   const { run, applyChanged } = createCommands(lab, 'resync/dr-and-nat');

@@ -73,7 +73,8 @@ function chooseShare(ids: readonly string[], report: InstanceReport | undefined,
   if (report?.state === 'MASTER')
     return isClaimed || ids.some((id) => roles.relayedVips.includes(id)) ? 'all' : 'current';
   if (!isClaimed) return undefined;
-  return report?.lameDuckUntil === undefined ? 'none' : 'own';
+  // A lame duck also served the connections that it had inherited as copies, and a planned failover waits for them.
+  return report?.lameDuckUntil === undefined ? 'none' : 'all';
 }
 
 function isOpen(entry: ConnectionLine): boolean {

@@ -65,9 +65,9 @@ describe('the peer', () => {
     expect(offer({ state: 'MASTER' }, { relayedVips: vip })).toBe('older own copy mark');
   });
 
-  it('offers nothing as BACKUP, and its own entries as a lame duck', () => {
+  it('offers nothing as BACKUP, and also its inherited entries as a lame duck', () => {
     expect(offer({}, { claimed: vip, hasStarted: true })).toBe('none');
-    expect(offer({ lameDuckUntil: 5 }, { claimed: vip })).toBe('older own mark');
+    expect(offer({ lameDuckUntil: 5 }, { claimed: vip })).toBe('older own copy mark');
   });
 
   it('offers its copies without a MASTER only to a director that has just started', () => {
