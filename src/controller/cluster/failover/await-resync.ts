@@ -2,12 +2,14 @@
 import type { AgentState, ResyncState } from '../../../model/status/agent-state.ts';
 import { formatResync, isUnderWay } from '../../../model/status/resync.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { type Poll, pollUntil } from '../poll-clock.ts';
+import { type Poll, type PollClock, pollUntil } from '../poll-clock.ts';
 import type { UnsyncedCount } from './unsynced-connections.ts';
 
 const POLL_MS = 500;
 /** A resync of a large table is expensive, and an estimate can be too high for a moment. */
 const ESTIMATES_BEFORE_RESYNC = 3;
+/** A resync from a lame duck skips each entry that the receiver has, and that entry may be about to expire. */
+const REPEAT_MS = 20_000;
 
 export interface ResyncWait extends Pick<Poll<unknown>, 'time' | 'signal' | 'timeoutMs'> {
   /** Throws if the director cannot be read. */
@@ -27,17 +29,23 @@ export function awaitResync({ readState, doing, stopping, ...poll }: ResyncWait)
   });
 }
 
-/** Wraps a count of the connections that a director lacks. If there are any, it asks that director once for a resync. */
+/** Wraps a count of the connections that a director lacks. If there are any, it asks that director for a resync. */
 export function withResyncRequest(
   director: DirectorAgent,
+  time: PollClock,
   count: () => Promise<UnsyncedCount>,
 ): () => Promise<UnsyncedCount> {
-  let [shortfalls, hasAsked] = [0, false];
+  let shortfalls = 0;
+  let askedAtMs: number | undefined;
+  const isDue = ({ isEstimate }: UnsyncedCount): boolean =>
+    askedAtMs === undefined
+      ? !isEstimate || ++shortfalls >= ESTIMATES_BEFORE_RESYNC
+      : !isEstimate && time.now() - askedAtMs >= REPEAT_MS;
   return async () => {
     const unsynced = await count();
-    if (unsynced.count === 0 || unsynced.isUnknown || hasAsked) return unsynced;
-    hasAsked = !unsynced.isEstimate || ++shortfalls >= ESTIMATES_BEFORE_RESYNC;
-    if (hasAsked && (await director.state()).resync !== undefined) await director.post('/v1/resync', {});
+    if (unsynced.count === 0 || unsynced.isUnknown || !isDue(unsynced)) return unsynced;
+    askedAtMs = time.now();
+    if ((await director.state()).resync !== undefined) await director.post('/v1/resync', {});
     return unsynced;
   };
 }

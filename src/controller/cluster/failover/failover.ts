@@ -148,6 +148,7 @@ function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount>
     timeoutMs: SYNC_TIMEOUT_MS,
     read: withResyncRequest(
       successor,
+      time,
       createUnsyncedCounter({
         old,
         successor,
@@ -250,7 +251,7 @@ async function waitForRelayedConnections(options: HandOverOptions): Promise<Unsy
     directorAddresses: options.directorAddresses,
     time,
   };
-  const count = withResyncRequest(successor, createUnsyncedCounter(query));
+  const count = withResyncRequest(successor, time, createUnsyncedCounter(query));
   return pollUntil({
     time,
     intervalMs: CONNECTIONS_POLL_MS,

@@ -196,6 +196,26 @@ describe('the resync of the successor', () => {
       expect(log).toEqual(['lb2 /v1/resync']);
     },
   );
+
+  it('is requested again if it has skipped a connection that the successor still listed as closed', async () => {
+    const { log, lb1, lb2, run } = cluster();
+    const countRequests = () => log.filter((line) => line === 'lb2 /v1/resync').length;
+    lb2.resync = 'complete';
+    lb1.connections = [{ a: '0A4D0115' }];
+    lb2.onPost = () => {
+      if (countRequests() === 2) lb2.connections = lb1.connections;
+    };
+    expect(await run(DR)).toMatchObject({ outcome: 'done', left: 0 });
+    expect(countRequests()).toBe(2);
+  });
+
+  it('is not repeated for a large table', async () => {
+    const { log, lb1, lb2, run } = cluster();
+    lb2.resync = 'complete';
+    [lb1.counters, lb2.counters] = [[[40_005]], [[40_000]]];
+    expect(await run(DR)).toMatchObject({ outcome: 'done', left: 5, estimated: true });
+    expect(log.filter((line) => line === 'lb2 /v1/resync')).toHaveLength(1);
+  });
 });
 
 describe('DR hand-over', () => {
