@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { expect } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { MODULES_BY_NAME } from '../../src/controller/playbook/modules/module-registry.ts';
-import { buildTopologyJsonSchema } from '../../src/model/config/json-schema.ts';
+import { buildTopologyJsonSchema } from '../../src/model/config/explain-keys.ts';
 import { EVENT_CODES } from '../../src/model/status/event-code.ts';
 import { buildDocumentSchema, SCHEMAS } from '../../src/model/status/json-schema.ts';
 import { AgentFixture } from '../agent/agent-fixture.ts';

@@ -3,7 +3,8 @@
  * MASTER sends them.
  */
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import type { GarpConfig, InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
+import type { GarpConfig } from '../../src/model/config/schema/gratuitous-arp.ts';
+import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { CapturedAnnouncement } from './vrrp/frames.ts';

@@ -14,7 +14,7 @@ import type { RefusalError } from '../../src/agent/notify/alerts/channel.ts';
 import { createMailChannel } from '../../src/agent/notify/alerts/mail-channel.ts';
 import { createWebhookChannel } from '../../src/agent/notify/alerts/webhook-channel.ts';
 import type { AlertsConfig } from '../../src/model/config/config.ts';
-import type { WebhookConfig } from '../../src/model/config/webhook.ts';
+import type { WebhookConfig } from '../../src/model/config/schema/alerts.ts';
 import { alert as alertSchema } from '../../src/model/status/alert.ts';
 import { alert } from '../agent/notify/alerts/alert-fixture.ts';
 import { type Certificate, createSelfSignedCertificate, SmtpServer } from './smtp-server.ts';

@@ -10,8 +10,8 @@ import {
   listBgpSessions,
   mapAnnouncedServices,
 } from '../../model/config/bgp.ts';
-import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
 import { SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
+import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
 import { formatTooFewDirectors } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';

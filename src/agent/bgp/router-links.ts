@@ -1,7 +1,7 @@
 /** Measures how long the links to the routers have been up. */
 import { getFamily } from '../../model/address.ts';
 import { listBgpSessions } from '../../model/config/bgp.ts';
-import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
+import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Link } from '../kernel/addresses.ts';
 

@@ -1,7 +1,7 @@
 /** Polls the managed BIRD for its sessions and the routes that it exports. It changes nothing in BIRD. */
 import { parseAddress } from '../../model/address.ts';
 import { BIRD_LEASE_PROTOCOL, toBirdProtocol } from '../../model/config/bgp.ts';
-import type { BgpPeerConfig } from '../../model/config/bgp-schema.ts';
+import type { BgpPeerConfig } from '../../model/config/schema/bgp.ts';
 import type { BgpState, SessionState } from '../../model/status/bgp-state.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { parseBfdNeighbours, parseBgpProtocols, parseHostRoutes } from '../wire/bird-replies.ts';

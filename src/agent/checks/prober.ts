@@ -3,7 +3,7 @@
  * probes share one timer, whose schedule has the next start of an idle probe and the deadline of a running one.
  */
 
-import { acceptsSilence } from '../../model/config/check-kinds.ts';
+import { acceptsSilence } from '../../model/config/health-check.ts';
 import type { Clock } from '../kernel/clock.ts';
 import {
   type CheckState,

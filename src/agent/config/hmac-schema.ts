@@ -1,10 +1,12 @@
 /** Schemas of the HMAC settings for VRRP advertisements, in hmac.json and in a configuration. */
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
-import { hmacKeySchema, hmacModeSchema, hmacSchema } from '../../model/config/hmac-schema.ts';
+import { hmacKeySchema } from '../../model/config/hmac-key.ts';
 import type { StateFormat } from '../runtime/state-format.ts';
 import type { KeyRotations } from '../vrrp/protocol/key-rotation.ts';
 
+const hmacModeSchema = z.literal(['receive', 'permissive', 'enforce']);
+const hmacSchema = z.nullable(z.object({ key: z.object({ value: hmacKeySchema }), mode: hmacModeSchema }));
 const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySchema }));
 
 /**

@@ -1,6 +1,6 @@
 /** Decides whether this director announces the VIPs of one announcement by BGP. */
 
-import type { AnnouncementConfig } from '../../model/config/bgp-schema.ts';
+import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
 import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';

@@ -2,7 +2,7 @@
  * Watches the processes that VRRP instances track. While a tracker has enough processes, only these are read again,
  * which is cheap. All processes are read when one of them is missing, and then once a second.
  */
-import type { TrackedProcessConfig } from '../../model/config/vrrp-instance.ts';
+import type { TrackedProcessConfig } from '../../model/config/schema/vrrp-tracked-process.ts';
 import { formatProcessTracker, hasProcessQuorum, matchesProcess } from '../../model/config/vrrp-tracked-process.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type * as ProcessTable from '../kernel/process-table.ts';

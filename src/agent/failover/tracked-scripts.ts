@@ -1,5 +1,5 @@
 /** Runs the scripts that VRRP instances track, each at its interval, and keeps their states. */
-import { pickRunAs, type RunAs } from '../../model/config/run-as.ts';
+import { pickRunAs, type RunAs } from '../../model/config/schema/run-as.ts';
 import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';

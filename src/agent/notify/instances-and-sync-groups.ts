@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../model/config/config.ts';
 import { findRenames, type Renames } from '../../model/config/renamed-instances.ts';
-import type { NotifyConfig } from '../../model/config/vrrp-instance.ts';
+import type { NotifyConfig } from '../../model/config/schema/notify.ts';
 
 /**
  * State names as in keepalived. STOP means that the virtual router has stopped on this director. UP and DOWN apply to

@@ -53,6 +53,29 @@ export interface IpvsDestination extends DestinationId {
   readonly tunnel: Tunnel | null;
 }
 
+/** @param settings - a configured realserver, or other settings than weight 1 without limits */
+export function createDestination(
+  { address, port }: DestinationId,
+  forward: Forwarding,
+  tunnel: Tunnel | null = null,
+  { weight = 1, upperThreshold = 0, lowerThreshold = 0 }: Partial<Omit<IpvsDestination, 'port'>> = {},
+): IpvsDestination {
+  return { address, port, forward, weight, upperThreshold, lowerThreshold, tunnel: forward === 'tun' ? tunnel : null };
+}
+
+/** Compares the settings of two destinations that have the same address and port. */
+export function isSameDestination(left: IpvsDestination, right: IpvsDestination): boolean {
+  return (
+    left.forward === right.forward &&
+    left.weight === right.weight &&
+    left.upperThreshold === right.upperThreshold &&
+    left.lowerThreshold === right.lowerThreshold &&
+    left.tunnel?.type === right.tunnel?.type &&
+    left.tunnel?.port === right.tunnel?.port &&
+    left.tunnel?.checksum === right.tunnel?.checksum
+  );
+}
+
 /** The traffic counters of an IPVS service or destination since it was created. The values are exact up to 2^53. */
 export interface IpvsStats {
   readonly connections: number;

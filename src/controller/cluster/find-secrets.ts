@@ -1,6 +1,7 @@
 /** Finds the secrets of a topology. Does no I/O. */
+
+import type { WebhookConfig } from '../../model/config/schema/alerts.ts';
 import type { SecretSource } from '../../model/config/secret-source.ts';
-import type { WebhookConfig } from '../../model/config/webhook.ts';
 import { listUrlSecrets } from '../../model/config/webhook-url.ts';
 import { createSecretRedactor } from '../../model/redact-secrets.ts';
 

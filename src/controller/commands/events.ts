@@ -2,7 +2,9 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command, Option } from 'commander';
+import type { Config } from '../../model/config/config.ts';
 import { parseDuration } from '../../model/config/duration.ts';
+import { suggestName } from '../../model/config/suggest-name.ts';
 import { type AgentEvent, toEventDocument } from '../../model/status/event.ts';
 import {
   type EventFilter,
@@ -22,7 +24,6 @@ import { createOutput, type Output } from '../output/output.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
 import { runUntilInterrupted } from './context/interrupt-handler.ts';
 import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
-import { requireKnownNames } from './event-filter-names.ts';
 
 interface EventsOptions extends ClusterOptions {
   readonly follow?: boolean;
@@ -158,4 +159,33 @@ function formatEvent({ at, director, level, message }: AgentEvent, { style }: Ou
   const paint = { error: style.bad, warning: style.attention, notice: style.bold, info: style.dim }[level];
   const time = new Date(at).toISOString().slice(0, 23).replace('T', ' ');
   return `${time}  ${director}  ${paint(level.padEnd(7))}  ${escapeControlChars(message)}`;
+}
+
+const KINDS = ['instance', 'service', 'realserver'] as const;
+
+/**
+ * Checks the names to filter by, because a typo would otherwise look like a quiet cluster.
+ * Accepts a name that is in the topology or in a stored event, so that the events of a removed host can still be shown.
+ * @param readEvents - called only if the topology lacks a name
+ * @throws Failure (bad input) that lists all unknown names
+ */
+async function requireKnownNames(
+  config: Config,
+  filter: Pick<EventFilter, (typeof KINDS)[number]>,
+  readEvents: () => Promise<readonly Pick<AgentEvent, 'fields'>[]>,
+): Promise<void> {
+  const items = { instance: config.instances, service: config.services, realserver: config.realservers };
+  const missing = KINDS.flatMap((kind) => {
+    const [name, known] = [filter[kind], items[kind].map((item) => item.name)];
+    return name === null || known.includes(name) ? [] : [{ kind, name, known }];
+  });
+  const events = missing.length === 0 ? [] : await readEvents();
+  const unknown = missing.filter(({ kind, name }) => !events.some(({ fields }) => fields[kind] === name));
+  if (unknown.length === 0) return;
+  const problems = unknown.map(({ kind, name, known }) => {
+    const suggestion = suggestName(name, known);
+    return `--${kind}: unknown ${kind} '${name}'${suggestion === null ? '' : `; did you mean ${suggestion}?`}`;
+  });
+  const hints = unknown.map(({ kind, known }) => `known ${kind}s: ${known.join(', ') || 'none'}`);
+  throw new Failure(EXIT.badInput, problems.join('\n  '), hints);
 }

@@ -3,7 +3,7 @@
  * the JSON outputs of lvsctl and its agents.
  */
 import { Argument, Command } from 'commander';
-import { buildTopologyJsonSchema } from '../../model/config/json-schema.ts';
+import { buildTopologyJsonSchema } from '../../model/config/explain-keys.ts';
 import { buildDocumentSchema, SCHEMAS } from '../../model/status/json-schema.ts';
 import { createOutput } from '../output/output.ts';
 

@@ -35,6 +35,10 @@ export function values(content: readonly (string | number)[], at: Origin | null)
   return { kind: 'list', items: content.map((item) => ({ draft: value(item), at })) };
 }
 
+export function list(items: readonly Item[]): Draft {
+  return { kind: 'list', items };
+}
+
 export function map(...entries: readonly (Entry | null)[]): Draft {
   return { kind: 'map', entries: entries.filter((entry) => entry !== null) };
 }

@@ -1,7 +1,7 @@
 /** Facts about announced VIPs and BGP sessions that the controller and the agent share. */
 import { type Address, addressToBytes, type Family, getFamily, getHostPrefix } from '../address.ts';
-import type { AnnouncementConfig, BgpPeerConfig } from './bgp-schema.ts';
 import type { Config, DirectorConfig } from './config.ts';
+import type { AnnouncementConfig, BgpPeerConfig } from './schema/bgp.ts';
 
 /** The dummy interface of the leases: addresses with a lifetime, which the routing daemon exports. */
 export const LEASE_INTERFACE = 'lvs0';

@@ -1,7 +1,7 @@
 /** The statements that the managed BIRD and the lines of `lvsctl export bird` share. */
 import { getFamily } from '../address.ts';
 import { type BgpSession, toBirdProtocol } from './bgp.ts';
-import type { BgpPeerConfig } from './bgp-schema.ts';
+import type { BgpPeerConfig } from './schema/bgp.ts';
 
 /** BIRD misses address changes if hundreds come at once. It then finds them at its next scan, by default after 60 s. */
 export const SCAN_SECONDS = 2;

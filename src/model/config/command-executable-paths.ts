@@ -1,6 +1,7 @@
 /** Determines which files a command executes. */
+
+import type { Argv } from './field-schemas.ts';
 import { listSimpleCommands } from './shell-syntax.ts';
-import type { Argv } from './vrrp-instance.ts';
 
 export interface ExecutedFile {
   /** An absolute path, or the name of a program that is looked up in the PATH. */

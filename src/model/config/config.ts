@@ -4,33 +4,22 @@
  * JSON, and lvsctl sends it unchanged to the agent on each director.
  *
  * The agent uses the zod schemas in this file to reject a corrupt or malicious configuration. It does not validate
- * fields that are marked `unchecked`. lvsctl imports only the types inferred from the schemas, which avoids loading
- * zod.
+ * fields that are marked `unchecked`. A `shape` has the fields of the plain keys, which schema/ declares.
  */
 
 import * as z from 'zod/mini';
 import type { Address } from '../address.ts';
-import { bgpSchema } from './bgp-schema.ts';
-import {
-  addedLater,
-  addressSchema,
-  decimal,
-  dictionary,
-  durationSchema,
-  type Infer,
-  integer,
-  MAX_DURATION_MS,
-  matching,
-  nameSchema,
-  nonEmptyList,
-  portSchema,
-  unchecked,
-} from './field-schemas.ts';
+import { addedLater, addressSchema, dictionary, type Infer, integer, nameSchema, unchecked } from './field-schemas.ts';
+import type { Stored } from './parser/record.ts';
+import { smtp, webhookSchema } from './schema/alerts.ts';
+import { bgpSchema } from './schema/bgp.ts';
+import { ipvs, type metrics, sync } from './schema/cluster-settings.ts';
+import { director, type realserver } from './schema/hosts.ts';
+import { topology } from './schema/topology.ts';
 import { findMismatch } from './schema-mismatch.ts';
 import type { SecretSource } from './secret-source.ts';
 import { serviceSchema } from './virtual-service.ts';
-import { instanceSchema, syncGroupSchema, trackScriptSchema, vipSchema } from './vrrp-instance.ts';
-import { literalSecret, webhookSchema } from './webhook.ts';
+import { instanceSchema, syncGroupSchema, trackScriptSchema } from './vrrp-instance.ts';
 
 export interface SshConfig {
   readonly host?: string;
@@ -44,14 +33,8 @@ export interface SshConfig {
   readonly becomePassword?: SecretSource;
 }
 
-export interface RealserverConfig {
+export interface RealserverConfig extends Stored<typeof realserver.shape> {
   readonly name: string;
-  /**
-   * The realserver's own IP addresses, one per address family. SSH connects to the first address unless a different SSH
-   * host is configured.
-   */
-  readonly rips: readonly Address[];
-  readonly weight: number;
   /**
    * The gateway through which the realserver sends replies in NAT mode. With scope `rip`, a policy routing rule sends
    * packets from the realserver's own IP address (RIP) through the gateway. With scope `host`, the gateway also becomes
@@ -60,8 +43,6 @@ export interface RealserverConfig {
   readonly gateway: { readonly via: Address; readonly scope: 'rip' | 'host' } | null;
   /** Set if something other than lvsctl routes the NAT replies through the MASTER. `gateway` is then null. */
   readonly externalGateway?: true;
-  /** The source address for connections that the realserver opens. `true` selects that of the outgoing interface. */
-  readonly masquerade?: true | Address;
   /** Set if lvsctl never logs in to the realserver. */
   readonly unmanaged?: true;
   readonly groups: readonly string[];
@@ -87,8 +68,7 @@ const directorSchema = z.object({
    * another one.
    */
   dips: z.array(z.object({ interface: nameSchema, address: addressSchema })),
-  /** Static VIPs, which are always assigned to this director and are not managed by VRRP. */
-  vips: z.array(vipSchema),
+  ...director.shape,
   ssh: unchecked<SshConfig>(),
   /** Additional sysctls from the topology. */
   sysctl: unchecked<Record<string, string>>(),
@@ -96,14 +76,7 @@ const directorSchema = z.object({
 export type DirectorConfig = Infer<typeof directorSchema>;
 
 const connectionSyncSchema = z.object({
-  enabled: z.boolean(),
-  /** Set if hosts outside the topology take part. */
-  unmanagedPeers: z.optional(z.literal(true)),
-  /**
-   * The interface for connection sync messages. If null, each director uses the interface of the last address in its
-   * `dip` list.
-   */
-  interface: z.nullable(nameSchema),
+  ...sync.shape,
   id: integer(0, 255),
   /**
    * The two values of net.ipv4.vs.sync_threshold. The first is the number of packets after which a connection is first
@@ -115,10 +88,6 @@ const connectionSyncSchema = z.object({
    * default, which is syncing by time (see `isSyncedByTime`).
    */
   byPackets: z.optional(z.literal(true)),
-  /** Maximum size of a sync message, in bytes. */
-  maxlen: integer(0, 65_535),
-  port: portSchema,
-  ttl: integer(0, 255),
   group: addressSchema,
 });
 /**
@@ -128,20 +97,7 @@ const connectionSyncSchema = z.object({
 export type ConnectionSyncConfig = Infer<typeof connectionSyncSchema>;
 
 const ipvsSchema = z.object({
-  /** Connection timeouts in milliseconds; null keeps the kernel's value. */
-  timeoutsMs: z.object({
-    tcp: z.nullable(durationSchema),
-    tcpFin: z.nullable(durationSchema),
-    udp: z.nullable(durationSchema),
-  }),
-  connectionTableBits: unchecked<number | null>(),
-  onStart: z.literal(['adopt', 'flush']),
-  onStop: z.literal(['keep', 'flush']),
-  /**
-   * The firewall marks that are reserved for health checks that go through the VIP (`via: vip`). The range is written
-   * like an IP network: it contains all 32-bit marks whose first `prefixLength` bits equal those of `base`.
-   */
-  probeMarks: z.object({ base: integer(0, 0xffff_ffff), prefixLength: integer(0, 32) }),
+  ...ipvs.shape,
   /**
    * The net.ipv4.vs.* sysctls, keyed by name without that prefix. Includes both defaults and values from the topology.
    */
@@ -149,38 +105,14 @@ const ipvsSchema = z.object({
 });
 export type IpvsConfig = Infer<typeof ipvsSchema>;
 
-const metricsSchema = z.object({
-  /**
-   * The TCP port for metrics. The agent listens on the director's own address (`dip`) on `interface`. If `interface` is
-   * null, the agent listens on the director's last `dip`.
-   */
-  port: z.nullable(portSchema),
-  interface: z.nullable(nameSchema),
-  /** The absolute path of the metrics text file on the directors. */
-  textfile: z.nullable(z.string()),
-});
 /**
  * The outputs for Prometheus metrics, in addition to the agent's control socket. An output is disabled when its port or
  * path is null.
  */
-export type MetricsConfig = Infer<typeof metricsSchema>;
-
-const mailbox = matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address');
+export type MetricsConfig = Stored<typeof metrics.shape>;
 
 const alertsSchema = z.object({
-  smtp: z.nullable(
-    z.object({
-      server: z.string(),
-      port: integer(1, 65_535),
-      from: mailbox,
-      to: nonEmptyList(mailbox),
-      helo: z.nullable(z.string()),
-      tls: z.literal(['required', 'starttls', 'none']),
-      user: z.nullable(z.string()),
-      password: z.nullable(literalSecret(z.string())),
-      timeoutMs: decimal(1, MAX_DURATION_MS),
-    }),
-  ),
+  smtp: z.nullable(z.object({ ...smtp.shape, server: z.string(), port: integer(1, 65_535) })),
   webhook: z.nullable(webhookSchema),
 });
 export type AlertsConfig = Infer<typeof alertsSchema>;
@@ -191,16 +123,13 @@ function withVariants<Shape extends z.core.$ZodShape>(item: z.ZodMiniObject<Shap
 }
 
 export const configSchema = z.object({
-  cluster: z.string(),
+  ...topology.shape,
   /** SSH defaults for all hosts. A host's own `ssh` settings and the inventory override them. */
   ssh: unchecked<SshConfig>(),
   /** The absolute path of the inventory file, or null if the topology names none. */
   inventory: unchecked<string | null>(),
-  firewall: unchecked<'manage' | 'check' | 'ignore'>(),
   directors: z.array(directorSchema),
   realservers: addedLater(z.array(realserverSchema)),
-  /** VIPs of services that another program, such as a routing daemon, brings to the directors. */
-  externalVips: z.optional(z.array(addressSchema)),
   bgp: z.optional(bgpSchema),
   scripts: z.array(withVariants(trackScriptSchema)),
   instances: z.array(withVariants(instanceSchema)),
@@ -208,7 +137,6 @@ export const configSchema = z.object({
   sync: connectionSyncSchema,
   ipvs: ipvsSchema,
   alerts: alertsSchema,
-  metrics: addedLater(metricsSchema),
   /** The DNS records for `lvsctl export dns`: the addresses of each name. */
   dns: unchecked<Record<string, Address[]>>(),
   services: z.array(withVariants(serviceSchema)),

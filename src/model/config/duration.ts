@@ -1,7 +1,4 @@
-/**
- * Parses durations such as `5s`. This module is separate from the YAML parser, because the agent parses durations but
- * does not load the YAML library.
- */
+/** Parses and formats durations such as `5s`. */
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 export const DURATION_PATTERN = /^(\d{1,12}(?:\.\d{1,3})?)(ms|s|m|h|d)$/;
@@ -13,4 +10,11 @@ export function parseDuration(text: string): number | undefined {
   if (amount === undefined || factor === undefined) return undefined;
   const ms = Math.round(Number(amount) * factor * 1000) / 1000;
   return Number.isInteger(ms) ? ms : undefined;
+}
+
+/** Formats milliseconds with the largest unit that gives a whole number, such as `10m`. */
+export function formatDuration(ms: number): string {
+  if (ms === 0) return '0s';
+  const [unit, size] = Object.entries(MS_PER_UNIT).findLast(([, unitMs]) => ms % unitMs === 0) ?? ['ms', 1];
+  return `${ms / size}${unit}`;
 }

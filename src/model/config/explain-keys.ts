@@ -1,7 +1,7 @@
-/** Lists the documentation of all topology keys and looks up a key by full or partial path. */
-
-import type { Field, ValueParser } from './parser/combinators.ts';
+/** Documents the topology keys: lists them, looks one up by its path, and builds the JSON Schema for editors. */
+import type { Field, Json, ValueParser } from './parser/combinators.ts';
 import { topology } from './schema/topology.ts';
+
 import { suggestName } from './suggest-name.ts';
 
 export interface KeyDoc {
@@ -19,9 +19,14 @@ export interface KeyDoc {
 
 /** Returns the documentation of all topology keys, in the order in which the schema defines them. */
 export function listKeyDocs(): KeyDoc[] {
+  return [...mapKeyPaths()].map(([field, paths]) => buildKeyDoc(field, paths));
+}
+
+/** Maps each key to the paths at which it may appear. */
+export function mapKeyPaths(): Map<Field<unknown>, string[]> {
   const paths = new Map<Field<unknown>, string[]>();
   collectFieldPaths(topology, [], paths);
-  return [...paths].map(([field, fieldPaths]) => buildKeyDoc(field, fieldPaths));
+  return paths;
 }
 
 function collectFieldPaths(
@@ -93,4 +98,17 @@ function matchesPath(path: string, querySegments: readonly string[]): boolean {
 
 function matchesPathSuffix(path: string, querySegments: readonly string[]): boolean {
   return querySegments.length > 0 && `.${stripWildcards(path)}`.endsWith(`.${querySegments.join('.')}`);
+}
+
+/**
+ * Returns the JSON Schema (draft 2020-12) of the topology. The schema covers only the structure, whereas `lvsctl
+ * validate` also checks references and conflicting settings.
+ */
+export function buildTopologyJsonSchema(): Json {
+  return {
+    $schema: 'https://json-schema.org/draft/2020-12/schema',
+    title: 'lvsctl topology',
+    description: 'One Linux Virtual Server cluster: directors, realservers, virtual addresses and services.',
+    ...topology.json,
+  };
 }

@@ -6,6 +6,7 @@
 import * as z from 'zod/mini';
 import { type Address, parseAddress } from '../address.ts';
 import { findMismatch } from './schema-mismatch.ts';
+import type { SecretSource } from './secret-source.ts';
 
 /** The type of the values that a schema accepts, read-only at every level. */
 export type Infer<Schema extends z.ZodMiniType> = DeepReadonly<z.output<Schema>>;
@@ -75,11 +76,24 @@ export const addressSchema = matching<Address>(
   (value) => parseAddress(value) === value,
   'an IP address in canonical form',
 );
+export const countSchema = integer(0, 1_000);
 export const portSchema = integer(0, 65_535);
 export const durationSchema = decimal(0, MAX_DURATION_MS);
+export const intervalSchema = decimal(10, MAX_DURATION_MS);
+export const timeoutSchema = decimal(1, MAX_DURATION_MS);
 /** A point in time, in milliseconds. */
 export const timeSchema = decimal(0, Number.MAX_SAFE_INTEGER);
 /** IPVS weights range from 0 to 2³¹ − 1. */
 export const weightSchema = integer(0, 2_147_483_647);
 export const argvSchema = nonEmptyList(z.string());
+/** A program and its arguments. A command that the topology gives as a string starts with a shell. */
+export type Argv = Infer<typeof argvSchema>;
 export const markSchema = integer(1, 0xffff_ffff);
+
+/**
+ * Accepts only secrets that are given as a literal value. The agent never receives references such as `${env:NAME}`,
+ * because lvsctl resolves them before it sends the configuration.
+ */
+export function literalSecret<Value extends z.ZodMiniType>(value: Value) {
+  return z.object({ source: matching<SecretSource['source']>((source) => source === 'literal', 'literal'), value });
+}

@@ -2,6 +2,7 @@
  * Parses the shared key for signed VRRP advertisements. The format is that of `key` in keepalived.conf. A key is either
  * a passphrase or `hex:` followed by hex digits. The hex form may start with the key ID, as in `2 hex:00…`.
  */
+import { matching } from './field-schemas.ts';
 
 export interface HmacKey {
   /**
@@ -52,3 +53,14 @@ function deriveKeyId(bytes: Uint8Array): number {
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x0100_0193);
   return 1 + ((hash >>> 0) % 255);
 }
+
+/**
+ * Returns how far the timestamp in a VRRP advertisement may differ from the receiver's clock. Advertisements have a
+ * timestamp only with HMAC signing, an extension to VRRP, where it prevents replay attacks. The limit is three
+ * advertisement intervals, but at least 5 s, like keepalived's `time_window`.
+ */
+export function getHmacWindowMs(advertIntervalMs: number): number {
+  return Math.max(3 * advertIntervalMs, 5_000);
+}
+
+export const hmacKeySchema = matching((value) => !('problem' in parseHmacKey(value)), HMAC_KEY_FORMAT);

@@ -1,6 +1,6 @@
 /** Finds the health checks that test the application behind a listener, as opposed to the host or another port. */
-import { acceptsSilence, CHECK_KINDS } from './check-kinds.ts';
-import type { CheckConfig } from './health-check.ts';
+
+import { acceptsSilence, CHECK_KINDS, type CheckConfig } from './health-check.ts';
 import type { Listener } from './listen-address-schema.ts';
 import { acceptsPort, hasSeveralPorts } from './listeners.ts';
 import type { DestinationConfig, ServiceConfig } from './virtual-service.ts';

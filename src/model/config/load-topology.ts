@@ -8,10 +8,10 @@ import type { Config } from './config.ts';
 import { getParentFolder } from './file-path.ts';
 import { formatMergedTopology } from './include/format-merged-topology.ts';
 import { type IncludedFiles, readTopologyTree } from './include/read-topology-tree.ts';
-import { mergePerDirectorValues } from './parser/merge-per-director.ts';
+import { explainFindings } from './keywords/explain-findings.ts';
 import { listSectionNames, type Raw } from './parser/yaml-node-tree.ts';
-import { addDirectorVariants } from './per-director.ts';
 import { createProblemReporter } from './problem-reporter.ts';
+import { addDirectorVariants, mergePerDirectorValues } from './resolve/director-variants.ts';
 import { resolveConfig } from './resolve/resolve-config.ts';
 import { topology } from './schema/topology.ts';
 import { replaceStraySpaces, showInvisibleCharacters } from './text/pasted-characters.ts';
@@ -67,7 +67,11 @@ function mapTexts(files: IncludedFiles, prepare: (text: string) => string): Incl
 function loadFiles(text: string, file: string, base: string, files: IncludedFiles | undefined): LoadResult {
   const { root, findings: fileFindings, hasIncludes } = readTopologyTree(text, file, files);
   const toProblems = (found: readonly Finding[]): Problem[] =>
-    sortFindings(found).map((finding) => ({ file, ...finding, message: showInvisibleCharacters(finding.message) }));
+    explainFindings(sortFindings(found)).map((finding) => ({
+      file,
+      ...finding,
+      message: showInvisibleCharacters(finding.message),
+    }));
   // Stop after a syntax error or a missing file, because further messages would follow from it.
   if (root === null) return { problems: toProblems(fileFindings) };
   const oversized = findOversizedSection(root);
@@ -97,7 +101,11 @@ function loadTree(root: Raw, base: string): LoadedTree {
   const rawTopology = topology.parse(root, findings);
   const oversized = rawTopology && findOversizedServices(rawTopology, root);
   if (oversized !== undefined) return { config: null, findings: [oversized] };
-  const nameErrors = findNameErrors(root);
+  // A text that is not valid as a name is not also reported as unknown.
+  const invalid = new Set(
+    findings.flatMap(({ path, severity, hint }) => (severity === 'error' && !hint?.isKey ? path : [])),
+  );
+  const nameErrors = findNameErrors(root).filter(({ path }) => !invalid.has(path));
   if (rawTopology === undefined) return { config: null, findings: [...findings, ...nameErrors] };
   const earlier = { values: findings.filter(({ severity }) => severity === 'error'), names: nameErrors };
   for (const error of nameErrors) findings.push(error);

@@ -1,5 +1,5 @@
 /** Recognizes the signs that the agent's sandbox got in the way of a command. */
-import type { RunAs } from './run-as.ts';
+import type { RunAs } from './schema/run-as.ts';
 
 /** Errors that only `unconfined` can fix: a write to a protected folder, and sudo or su. */
 const SANDBOX_ERROR = /read-only file system|no new privileges|effective uid is not 0|^(sudo|su|runuser): /im;

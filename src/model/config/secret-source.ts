@@ -14,3 +14,22 @@ export interface SecretSource {
 export function isSecretReference(value: unknown): boolean {
   return typeof value === 'string' && /^\$\{(?:env|file|cmd):[^}]+\}$/.test(value);
 }
+
+/** The fields whose keys the user chooses and whose values are text. Such a mapping can look like a secret. */
+const TEXT_MAPPINGS: readonly string[] = ['headers', 'sysctl'];
+
+/** Applies `replace` to every secret in a JSON value. Parts without a change stay the same objects. */
+export function mapSecrets<T>(value: T, replace: (secret: SecretSource) => SecretSource, field = ''): T {
+  if (typeof value !== 'object' || value === null) return value;
+  const entries = Object.entries(value);
+  if (entries.length === 2 && 'source' in value && 'value' in value && !TEXT_MAPPINGS.includes(field))
+    return replace(value as SecretSource) as T;
+  let result = value;
+  for (const [key, part] of entries) {
+    const mapped = mapSecrets(part, replace, TEXT_MAPPINGS.includes(field) ? '' : key);
+    if (mapped === part) continue;
+    if (result === value) result = (Array.isArray(value) ? [...value] : { ...value }) as typeof value;
+    Object.assign(result, { [key]: mapped });
+  }
+  return result;
+}

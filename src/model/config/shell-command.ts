@@ -1,6 +1,7 @@
 /** Converts between a command that the topology gives as a string and the program and arguments that run it. */
+
+import type { Argv } from './field-schemas.ts';
 import { findLastCommandEnd, usesArguments } from './shell-syntax.ts';
-import type { Argv } from './vrrp-instance.ts';
 
 /** Bash is used because, unlike dash, it can open /dev/tcp/HOST/PORT, which many keepalived trackers rely on. */
 const SHELL = '/bin/bash';

@@ -33,7 +33,18 @@ export interface Problem extends Position {
 }
 
 /** A problem without the name of the main file, as the parsers and validation rules produce it. */
-export type Finding = Omit<Problem, 'file'> & Position;
+export type Finding = Omit<Problem, 'file'> & Position & { readonly hint?: Hint };
+
+/** What a parser knows about its finding. `explainFindings` turns it into text. */
+export interface Hint {
+  /** The unknown key or value, which may be a word of another program. */
+  readonly words?: readonly string[];
+  readonly isKey?: true;
+  /** Set if the value has the wrong shape, such as a scalar in the place of a mapping. */
+  readonly isShape?: boolean;
+  /** The enclosing key with a correct value. */
+  readonly example?: string;
+}
 
 export function createErrorAt(position: Position, message: string, path = ''): Finding {
   return { ...position, path, message, expected: null, suggestion: null, severity: 'error' };

@@ -5,9 +5,8 @@
  */
 
 import { type Address, commonPrefixLength, type Family, getFamily } from '../address.ts';
-import { CHECK_KINDS } from './check-kinds.ts';
 import type { Config, DirectorConfig } from './config.ts';
-import type { CheckConfig } from './health-check.ts';
+import { CHECK_KINDS, type CheckConfig } from './health-check.ts';
 import type { Listener } from './listen-address-schema.ts';
 import { acceptsPort, hasSeveralPorts } from './listeners.ts';
 import type { Mode, ServiceConfig } from './virtual-service.ts';

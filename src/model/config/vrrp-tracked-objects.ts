@@ -1,7 +1,8 @@
 /** Lists the scripts, services, files and processes that the VRRP instances of one director track. */
 import type { Config } from './config.ts';
+import type { TrackedProcessConfig } from './schema/vrrp-tracked-process.ts';
 import type { ServiceConfig } from './virtual-service.ts';
-import type { TrackedProcessConfig, TrackScriptConfig } from './vrrp-instance.ts';
+import type { TrackScriptConfig } from './vrrp-instance.ts';
 
 export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];

@@ -1,6 +1,6 @@
 /** Names a process tracker, and decides which processes count for it. */
-import { formatDuration } from './describe/setting.ts';
-import type { TrackedProcessConfig } from './vrrp-instance.ts';
+import { formatDuration } from './duration.ts';
+import type { TrackedProcessConfig } from './schema/vrrp-tracked-process.ts';
 
 /** The kernel keeps this many bytes of a process name (TASK_COMM_LEN − 1). */
 export const MAX_PROCESS_NAME_BYTES = 15;

@@ -61,7 +61,7 @@ describe('configuration schema', () => {
 
   it.each<[string, object]>([
     ['name: expected a domain name', { kind: 'dns', name: 'a..b', type: 'A', expect: null }],
-    ['type: expected A or NS or', { kind: 'dns', name: 'a.b', type: 'ANY', expect: null }],
+    ['type: expected A or AAAA or', { kind: 'dns', name: 'a.b', type: 'ANY', expect: null }],
     ['sendHex: expected bytes', { kind: 'udp', sendHex: '303', expectHex: null }],
     ['expectHex: expected bytes', { kind: 'udp', sendHex: '30', expectHex: 'x' }],
     ['run: expected', { kind: 'script', run: [], setsWeight: false, user: 'nobody' }],
@@ -107,6 +107,6 @@ vrrp: { one: { vrid: 1, vips: ["2001:db8::9"], prefer: [lb1, lb2], transport: mu
   it('rejects an inherited object property as a check kind', () => {
     const dr = structuredClone(read('inventory/topologies/dr.yaml'));
     Object.assign(dr.config.services[0]!.realservers[0]!.checks[0]!, { kind: 'constructor' });
-    expect(findProblem(storedConfigSchema, dr, 'config')).toMatch(/\.kind: expected tcp or ping/);
+    expect(findProblem(storedConfigSchema, dr, 'config')).toMatch(/\.kind: expected tcp or http or/);
   });
 });

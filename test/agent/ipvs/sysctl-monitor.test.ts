@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { SysctlMonitor } from '../../../src/agent/ipvs/sysctl-monitor.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { renderSysctlFile } from '../../../src/controller/host/desired/sysctl-file.ts';
+import { renderSysctlFile } from '../../../src/controller/host/desired/build-managed-files.ts';
 import { AgentFixture } from '../agent-fixture.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { isScalar, isSeq, parse, parseDocument, visit } from 'yaml';
 import type { Config } from '../../../src/model/config/config.ts';
-import { buildTopologyJsonSchema } from '../../../src/model/config/json-schema.ts';
+import { buildTopologyJsonSchema } from '../../../src/model/config/explain-keys.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { findSchemaErrors } from './json-schema-validator.ts';

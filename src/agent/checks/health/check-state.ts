@@ -6,7 +6,7 @@
  * - up → down: 1 + `retries` consecutive failures
  * - down → up: `rise` consecutive successes, or more when flapping (flap-damping.ts)
  */
-import type { CheckTiming } from '../../../model/config/health-check.ts';
+import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import { computeDampedRise, nextFlapCount } from './flap-damping.ts';
 
 export type HealthStatus = 'up' | 'down' | 'unknown';

@@ -10,7 +10,7 @@
  * the traffic. Fail-open ends when it keeps no realserver any more.
  */
 
-import type { CheckTiming } from '../../../model/config/health-check.ts';
+import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 

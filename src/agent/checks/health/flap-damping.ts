@@ -4,7 +4,7 @@
  * makes a realserver wait longer than five minutes. The prober skips damping when a service that uses the check has
  * lost its quorum. Does no I/O.
  */
-import type { CheckTiming } from '../../../model/config/health-check.ts';
+import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 
 /** A realserver that has been up for this long is no longer flapping. */
 const STABLE_AFTER_MS = 300_000;

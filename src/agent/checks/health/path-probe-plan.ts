@@ -5,9 +5,9 @@
  */
 
 import { formatEndpoint, formatPorts } from '../../../model/address.ts';
-import { acceptsSilence } from '../../../model/config/check-kinds.ts';
+import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
+import { acceptsSilence, type CheckConfig } from '../../../model/config/health-check.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { findListenerCheck, getTranslatedPort } from '../../../model/config/listener-checks.ts';
 import { buildProbePath } from '../../../model/config/via-vip-probes.ts';

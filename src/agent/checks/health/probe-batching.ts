@@ -4,7 +4,7 @@
  * own interval. Does no I/O.
  */
 
-import { isExpensive } from '../../../model/config/check-kinds.ts';
+import { isExpensive } from '../../../model/config/health-check.ts';
 import type { CheckState } from './check-state.ts';
 import type { ProbeSpec } from './probes-from-config.ts';
 

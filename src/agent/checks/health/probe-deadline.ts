@@ -1,5 +1,5 @@
 /** Decides how long the prober waits for a probe. Does no I/O. */
-import { acceptsSilence } from '../../../model/config/check-kinds.ts';
+import { acceptsSilence } from '../../../model/config/health-check.ts';
 import type { ProbeSpec } from './probes-from-config.ts';
 
 /** The kernel needs three ARP or neighbour discovery requests, one second apart, to declare a host unreachable. */
@@ -18,7 +18,7 @@ export function getProbeTimeoutMs({ check, timing }: ProbeSpec): number {
 export function getGraceMs(spec: ProbeSpec, all: Iterable<ProbeSpec>): number {
   if (spec.path !== undefined) return VIA_VIP_GRACE_MS;
   if (!spec.check.target.from?.port) return GRACE_MS;
-  // Probes with a fixed source port may wait for each other (../probes/udp-source-port-lock.ts).
+  // Probes with a fixed source port may wait for each other (../probes/datagram-exchange.ts).
   const rivals = [...all].filter(
     ({ key, address, port }) => key !== spec.key && address === spec.address && port === spec.port,
   );

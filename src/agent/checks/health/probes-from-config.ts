@@ -4,9 +4,9 @@
  */
 
 import { formatEndpoint } from '../../../model/address.ts';
-import { describeCheck, usesPort } from '../../../model/config/check-kinds.ts';
+import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { CheckConfig, CheckTiming } from '../../../model/config/health-check.ts';
+import { type CheckConfig, describeCheck, usesPort } from '../../../model/config/health-check.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDistinguishingPort } from '../../../model/destination-label.ts';

@@ -8,7 +8,6 @@ import type { ProbePeer, ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type Attempt, describeTarget, runAttempt } from './probe-attempt.ts';
-import { withEndpointLock } from './udp-source-port-lock.ts';
 
 export interface DatagramExchange {
   readonly kind: ProbePeer['kind'];
@@ -58,3 +57,27 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'cannot be checked: the source port is already in use on this director (EADDRINUSE)',
   EMFILE: 'cannot be checked: the agent has too many open files (EMFILE)',
 };
+
+/**
+ * UDP probes between the same two endpoints run one at a time. With a fixed source port, the kernel could not
+ * distinguish the sockets of two such probes, so one probe could receive the response to the other.
+ *
+ * The most recently queued UDP probe for each pair of source and target. The next probe for that pair waits for this
+ * promise.
+ */
+const queues = new Map<string, Promise<unknown>>();
+
+/**
+ * Runs `run` after the earlier tasks for the same endpoints have finished. The promise rejects only if `run` rejects.
+ */
+export async function withEndpointLock<Result>(endpoints: string, run: () => Promise<Result>): Promise<Result> {
+  const previous = queues.get(endpoints);
+  const result = previous === undefined ? run() : previous.then(run);
+  const finished = result.catch(() => undefined);
+  queues.set(endpoints, finished);
+  try {
+    return await result;
+  } finally {
+    if (queues.get(endpoints) === finished) queues.delete(endpoints);
+  }
+}

@@ -1,9 +1,7 @@
 /** Sends one HTTP/1.1 request on a connected stream and checks the response. Used for both TCP and TLS. */
 
 import { createHash, type Hash } from 'node:crypto';
-import { compileBodyPattern } from '../../../model/config/body-pattern.ts';
-import type { HttpExpectation } from '../../../model/config/health-check.ts';
-import { encodeRequestTarget } from '../../../model/config/request-target.ts';
+import { compileBodyPattern, encodeRequestTarget, type HttpExpectation } from '../../../model/config/checks/http.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';

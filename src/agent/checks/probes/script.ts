@@ -4,7 +4,7 @@
  * weight to the exit code minus 2.
  */
 import type { CheckKind } from '../../../model/config/health-check.ts';
-import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/schema/run-as.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 

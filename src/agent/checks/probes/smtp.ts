@@ -7,7 +7,6 @@ import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { describeTarget } from './probe-attempt.ts';
-import { ReplyReader } from './smtp-reply.ts';
 import { type RawAttempt, withRawConnection } from './tcp-connection.ts';
 
 interface Step {
@@ -72,4 +71,44 @@ function runDialogue(spec: ProbeSpec, helo: string, attempt: RawAttempt): void {
     else fail(`closed the connection (${attempt.stage})`);
   });
   next();
+}
+
+/** An incremental parser for SMTP replies (RFC 5321 section 4.2). */
+export interface SmtpReply {
+  readonly code: number;
+  /** The text of the reply's last line. */
+  readonly text: string;
+}
+
+/**
+ * The size limit for one SMTP reply. It is large enough for a greeting with many lines, each of up to 512 bytes (RFC
+ * 5321 section 4.5.3.1.5).
+ */
+const MAX_REPLY_BYTES = 8_192;
+const LINE = /^([2-5]\d\d)(?:([ -])(.*))?$/;
+
+export class ReplyReader {
+  #buffer = '';
+  #length = 0;
+
+  /**
+   * Parses more input from the server.
+   * @returns a complete reply, undefined if more input is needed, or an error message
+   */
+  push(data: Buffer): SmtpReply | string | undefined {
+    this.#buffer += data.toString('latin1');
+    this.#length += data.length;
+    for (;;) {
+      const end = this.#buffer.indexOf('\n');
+      if (end < 0)
+        return this.#length > MAX_REPLY_BYTES ? `sent a reply of more than ${MAX_REPLY_BYTES} bytes` : undefined;
+      const line = this.#buffer.slice(0, end).replace(/\r$/, '');
+      this.#buffer = this.#buffer.slice(end + 1);
+      const [, code, separator, text = ''] = LINE.exec(line) ?? [];
+      if (code === undefined) return 'sent a reply that is not SMTP';
+      if (separator === '-') continue;
+      this.#length = this.#buffer.length;
+      return { code: Number(code), text };
+    }
+  }
 }

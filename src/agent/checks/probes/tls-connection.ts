@@ -1,7 +1,7 @@
 /** Opens the TLS connection for one probe. The realserver's certificate is verified unless `verify` is off. */
 import { isIP } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
-import type { TlsOptions } from '../../../model/config/health-check.ts';
+import type { TlsOptions } from '../../../model/config/checks/tls.ts';
 import type { TcpConnector } from '../../kernel/tcp-connector.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';

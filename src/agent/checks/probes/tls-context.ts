@@ -5,7 +5,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import type { TlsOptions } from '../../../model/config/health-check.ts';
+import type { TlsOptions } from '../../../model/config/checks/tls.ts';
 import { getSystemTrustStore, listSystemCas } from './tls-trust-store.ts';
 
 /** A context, or the reason why the files cannot be used. */

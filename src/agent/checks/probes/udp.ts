@@ -3,8 +3,8 @@
  * no response arrives, because many UDP servers ignore unknown requests. Only an ICMP error then shows that nothing is
  * listening.
  */
-import { acceptsSilence } from '../../../model/config/check-kinds.ts';
-import type { CheckKind } from '../../../model/config/health-check.ts';
+
+import { acceptsSilence, type CheckKind } from '../../../model/config/health-check.ts';
 import type { ProbeSockets } from '../../kernel/probe-sockets.ts';
 import type { ProbeResult } from '../health/check-state.ts';
 import { getProbeTimeoutMs } from '../health/probe-deadline.ts';

@@ -10,6 +10,7 @@ import { getServiceFamily } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import {
+  createDestination,
   destinationKey,
   type IpvsDestination,
   type IpvsService,
@@ -253,15 +254,9 @@ function toIpvsDestination(
   listenerPort: number,
   weight: number,
 ): IpvsDestination {
-  return {
-    address: destination.address,
-    port: service.mode === 'nat' ? (destination.port ?? listenerPort) : listenerPort,
-    forward: service.mode,
-    weight,
-    upperThreshold: destination.upperThreshold,
-    lowerThreshold: destination.lowerThreshold,
-    tunnel: service.mode === 'tun' ? toIpvsTunnel(service) : null,
-  };
+  const port = service.mode === 'nat' ? (destination.port ?? listenerPort) : listenerPort;
+  const tunnel = service.mode === 'tun' ? toIpvsTunnel(service) : null;
+  return { ...createDestination({ address: destination.address, port }, service.mode, tunnel, destination), weight };
 }
 
 /** Converts the configured tunnel to the form that the kernel reports. */

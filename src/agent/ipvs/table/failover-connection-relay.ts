@@ -22,9 +22,10 @@ import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { canRelayConnections } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
+import type { VipConfig } from '../../../model/config/schema/vip.ts';
 import { getReservedMarks } from '../../../model/config/via-vip-probes.ts';
-import type { InstanceConfig, VipConfig } from '../../../model/config/vrrp-instance.ts';
-import { type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { createDestination, type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 
@@ -184,9 +185,7 @@ function buildRelayService(id: ServiceId, destination: Address, drainMs: number)
       schedulerPort: false,
       persistence: { timeoutMs: PERSISTENCE_MS, prefixLength: getHostPrefix(destination) },
     },
-    destinations: [
-      { address: destination, port: 0, forward: 'dr', weight: 1, upperThreshold: 0, lowerThreshold: 0, tunnel: null },
-    ],
+    destinations: [createDestination({ address: destination, port: 0 }, 'dr')],
     removed: [],
     drain: { timeoutMs: drainMs, waitForPersistent: false },
   };

@@ -11,6 +11,7 @@
  * all three cases. The service also gives this host an entry for each connection that it serves. After a takeover, it
  * never relays such a connection to the previous MASTER, which would send the packets back.
  */
+
 import { type Address, getFamily } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import {
@@ -18,7 +19,7 @@ import {
   LOCAL_DELIVERY_MARK,
   listPeerForwardedServices,
 } from '../../../model/config/local-realservers.ts';
-import type { ServiceEntry } from '../../wire/ipvs.ts';
+import { createDestination, type ServiceEntry } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 import type { InstanceRole } from './inactive-master-only-services.ts';
@@ -89,7 +90,7 @@ export function buildLocalDeliveryServices(listeners: readonly LocalListener[]):
       persistence: null,
     },
     // The weight ignores health checks and drains, because the forwarding director has already made its choice.
-    destinations: [{ address, port: 0, forward: 'dr', weight: 1, upperThreshold: 0, lowerThreshold: 0, tunnel: null }],
+    destinations: [createDestination({ address, port: 0 }, 'dr')],
     removed: [],
     drain: { timeoutMs: 0, waitForPersistent: false },
   }));

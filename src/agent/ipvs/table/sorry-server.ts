@@ -3,7 +3,7 @@
 import { type Address, type Family, parseAddress } from '../../../model/address.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { IpvsDestination, Tunnel } from '../../wire/ipvs.ts';
+import { createDestination, type IpvsDestination, type Tunnel } from '../../wire/ipvs.ts';
 
 /**
  * Builds the IPVS destination for the sorry server of a service. A sorry server on the director itself is a loopback
@@ -20,17 +20,7 @@ export function buildSorryDestinations(
   const host = findSorryHost(service);
   if (host === undefined) return [];
   const { address, mode, port } = host;
-  return [
-    {
-      address,
-      port: mode === 'nat' ? (port ?? listenerPort) : listenerPort,
-      forward: mode,
-      weight: 1,
-      upperThreshold: 0,
-      lowerThreshold: 0,
-      tunnel: mode === 'tun' ? tunnel : null,
-    },
-  ];
+  return [createDestination({ address, port: mode === 'nat' ? (port ?? listenerPort) : listenerPort }, mode, tunnel)];
 }
 
 export interface DestinationLists {

@@ -7,15 +7,16 @@
  * ended or its drain timeout expires. Services created by other programs are never changed.
  */
 import {
+  type DestinationEntry,
   destinationKey,
   type IpvsChange,
   type IpvsDestination,
   type IpvsService,
+  isSameDestination,
   type ServiceEntry,
   serviceKey,
 } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
-import { planDestinationRemoval, type RemovalPlan } from './destination-removal.ts';
 import type { OwnedService, TableOwnership } from './managed-services.ts';
 
 export interface TablePlan {
@@ -135,15 +136,53 @@ export function isSameService(left: IpvsService, right: IpvsService): boolean {
   );
 }
 
-/** Compares the settings of two destinations that have the same address and port. */
-export function isSameDestination(left: IpvsDestination, right: IpvsDestination): boolean {
-  return (
-    left.forward === right.forward &&
-    left.weight === right.weight &&
-    left.upperThreshold === right.upperThreshold &&
-    left.lowerThreshold === right.lowerThreshold &&
-    left.tunnel?.type === right.tunnel?.type &&
-    left.tunnel?.port === right.tunnel?.port &&
-    left.tunnel?.checksum === right.tunnel?.checksum
-  );
+export interface RemovalPlan {
+  readonly edits: readonly IpvsChange[];
+  readonly deletions: readonly IpvsChange[];
+  /** Destinations that are still draining, by key, with the start time of the drain (epoch ms). */
+  readonly leaving: Readonly<Record<string, number>>;
+}
+
+type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
+
+/**
+ * Plans the changes that drain and delete the unwanted destinations of one service.
+ * @param leavingSince - start times of the drains that are already in progress, by destination key
+ */
+function planDestinationRemoval(
+  { service: { id }, destinations, removed, drain }: RemovalInput,
+  entry: ServiceEntry | undefined,
+  leavingSince: Readonly<Record<string, number>>,
+  wallMs: number,
+): RemovalPlan {
+  const kept = new Set(destinations.map(destinationKey));
+  const dropped = new Set(removed.map(destinationKey));
+  const edits: IpvsChange[] = [];
+  const deletions: IpvsChange[] = [];
+  const leaving: Record<string, number> = {};
+  for (const found of entry?.destinations ?? []) {
+    const { destination } = found;
+    const key = destinationKey(destination);
+    if (kept.has(key)) continue;
+    const since = leavingSince[key] ?? wallMs;
+    const isQuiet = destination.weight === 0 && isIdle(found, drain.waitForPersistent);
+    if (dropped.has(key) || isQuiet || wallMs - since >= drain.timeoutMs) {
+      const { address, port } = destination;
+      deletions.push({ op: 'delete-destination', id, destination: { address, port } });
+      continue;
+    }
+    leaving[key] = since;
+    if (destination.weight > 0) {
+      edits.push({ op: 'set-destination', id, destination: { ...destination, weight: 0 } });
+    }
+  }
+  return { edits, deletions, leaving };
+}
+
+/**
+ * Whether a destination has no connections left. Inactive entries (UDP and half-closed connections) also count as
+ * connections, because a client can reuse its port while such an entry exists.
+ */
+function isIdle({ active, inactive, persistent }: DestinationEntry, waitForPersistent: boolean): boolean {
+  return active === 0 && inactive === 0 && (!waitForPersistent || persistent === 0);
 }

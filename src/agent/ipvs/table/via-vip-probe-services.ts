@@ -7,9 +7,15 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { countProbeMarks, getReservedMarks, type ProbePath } from '../../../model/config/via-vip-probes.ts';
-import { type DestinationEntry, destinationKey, type IpvsDestination, type ServiceId } from '../../wire/ipvs.ts';
+import {
+  createDestination,
+  type DestinationEntry,
+  destinationKey,
+  type IpvsDestination,
+  isSameDestination,
+  type ServiceId,
+} from '../../wire/ipvs.ts';
 import { type DesiredService, toIpvsTunnel } from './desired-table.ts';
-import { isSameDestination } from './table-diff.ts';
 
 export function getInPathServiceId({ family }: ProbePath, mark: number): ServiceId {
   return { kind: 'mark', mark, family };
@@ -33,16 +39,8 @@ export function buildInPathService(path: ProbePath, mark: number): DesiredServic
   };
 }
 
-function buildInPathDestination({ address, port, mode, tunnel }: ProbePath): IpvsDestination {
-  return {
-    address,
-    port,
-    forward: mode,
-    weight: 1,
-    upperThreshold: 0,
-    lowerThreshold: 0,
-    tunnel: tunnel === null ? null : toIpvsTunnel({ tunnel }),
-  };
+function buildInPathDestination(path: ProbePath): IpvsDestination {
+  return createDestination(path, path.mode, path.tunnel && toIpvsTunnel({ tunnel: path.tunnel }));
 }
 
 /** Whether IPVS forwards the `via: vip` probes of `path` to the intended realserver and to no other realserver. */

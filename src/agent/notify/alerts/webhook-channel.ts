@@ -1,6 +1,6 @@
 /** Sends alerts to a webhook, in the format of the service behind it. */
 import type { SecureContext } from 'node:tls';
-import type { WebhookConfig } from '../../../model/config/webhook.ts';
+import type { WebhookConfig } from '../../../model/config/schema/alerts.ts';
 import { getUrlCredentials, listUrlSecrets } from '../../../model/config/webhook-url.ts';
 import { getSystemTrustStore } from '../../checks/probes/tls-trust-store.ts';
 import { type Channel, RefusalError } from './channel.ts';

@@ -3,11 +3,10 @@
  * arguments. The command set in `any` follows, with the four arguments that keepalived passes. Does no I/O.
  */
 
-import type { NotifyOptions } from '../../../model/config/notify-options.ts';
-import { DEFAULT_NOTIFY_TIMEOUT_MS } from '../../../model/config/notify-timeout.ts';
-import { pickRunAs } from '../../../model/config/run-as.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
+import { DEFAULT_NOTIFY_TIMEOUT_MS, type NotifyOptions } from '../../../model/config/schema/notify.ts';
+import { pickRunAs } from '../../../model/config/schema/run-as.ts';
 import { appendArguments } from '../../../model/config/shell-command.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { Program } from '../../runtime/script-runner.ts';
 import type { NotifiedState, VrrpSubject } from '../instances-and-sync-groups.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
-import type { NotifyOptions } from '../../../model/config/notify-options.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
 import { omitUnusedDestinations } from '../../../model/config/per-director.ts';
+import type { NotifyOptions } from '../../../model/config/schema/notify.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import { memoize } from '../../../model/memoize.ts';
 

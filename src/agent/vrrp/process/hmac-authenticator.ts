@@ -6,8 +6,7 @@
 import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { HmacKey } from '../../../model/config/hmac-key.ts';
-import { getHmacWindowMs } from '../../../model/config/hmac-time-window.ts';
+import { getHmacWindowMs, type HmacKey } from '../../../model/config/hmac-key.ts';
 import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { buildTrailer, type HmacSha256 } from '../../wire/vrrp-hmac.ts';

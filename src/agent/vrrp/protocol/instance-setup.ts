@@ -3,20 +3,13 @@
  * the files that record VRRP events.
  */
 
-import type { Address, Family } from '../../../model/address.ts';
-import type { GarpConfig } from '../../../model/config/vrrp-instance.ts';
-import type { RouteConfig } from '../../../model/route.ts';
+import type { Address } from '../../../model/address.ts';
+import type { VipConfig } from '../../../model/config/schema/vip.ts';
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
 /** A VIP of the instance, with its resolved interface. */
-export interface VirtualAddress {
-  readonly address: Address;
-  readonly prefixLength: number;
+export interface VirtualAddress extends VipConfig {
   readonly interface: string;
-  readonly label: string | null;
-  readonly scope: 'global' | 'link' | 'host';
-  readonly broadcast: Address | null;
-  /** Set if the state of the interface does not affect the instance. */
-  readonly noTrack?: true;
 }
 
 /** An interface with the virtual router MAC address (RFC 9568 section 7.3), on top of the instance's interface. */
@@ -27,11 +20,23 @@ export interface VirtualMac {
   readonly transmitFrom: 'virtual' | 'base';
 }
 
-export interface InstanceSetup {
-  readonly name: string;
-  readonly vrid: number;
-  readonly version: 2 | 3;
-  readonly family: Family;
+/** The fields of the configuration that the setup has in another form, or must not have because they hold secrets. */
+export const CONVERTED_FIELDS = [
+  'vips',
+  'extraVips',
+  'speakers',
+  'foreignPeers',
+  'multicastGroup',
+  'authentication',
+  'hmac',
+  'virtualMac',
+  'track',
+  'notify',
+  'alert',
+  'perDirector',
+] as const;
+
+export interface InstanceSetup extends Omit<InstanceConfig, (typeof CONVERTED_FIELDS)[number]> {
   readonly interface: string;
   /**
    * Source address of advertisements, which also breaks priority ties. null if the interface has no link-local address
@@ -49,15 +54,8 @@ export interface InstanceSetup {
   readonly advertised: readonly Address[];
   /** All VIPs of the instance: the advertised ones and the extra ones. */
   readonly addresses: readonly VirtualAddress[];
-  /** The routes of the MASTER. They follow the state without actions of their own (process/virtual-routes.ts). */
-  readonly routes?: readonly RouteConfig[];
-  /** Set if the instance keeps running while the link of `interface` is down. */
-  readonly dontTrackPrimary?: true;
-  /** Absent if a MASTER answers an advertisement with a lower priority. */
-  readonly answerLowerPriority?: false;
   /** Set if a `notify.lower_priority` command depends on this instance. */
   readonly reportsLowerPriority?: true;
-  readonly transport: 'unicast' | 'multicast';
   readonly group: Address;
   /** Set if the MASTER may not answer ARP for the first VIP, because a peer or that VIP is on another subnet. */
   readonly isRouted?: true;
@@ -74,15 +72,10 @@ export interface InstanceSetup {
   readonly managed: readonly Address[];
   /** Number of other lvsctl directors whose source address is unknown here because it is link-local. */
   readonly unnamed: number;
-  readonly advertIntervalMs: number;
-  readonly checksum: 'pseudo-header' | 'plain';
   /** Version 2 password, or null. */
   readonly password: string | null;
   /** Set if the password signs an IP Authentication Header, and is not sent itself. */
   readonly usesAh?: true;
-  readonly preempt: boolean;
-  readonly preemptDelayMs: number;
-  readonly garp: GarpConfig;
   readonly track: {
     readonly interfaces: readonly Tracker[];
     readonly scripts: readonly Tracker[];
@@ -90,7 +83,6 @@ export interface InstanceSetup {
     readonly files: readonly Tracker[];
     readonly processes?: readonly Tracker[];
   };
-  readonly startAfter: { readonly linkUpMs: number; readonly verdicts: boolean };
   /** Set if the director has services. It then needs its IPVS table to serve clients. */
   readonly needsTable?: true;
   /** Name of the instance's sync group, or null. */

@@ -5,10 +5,11 @@
 
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
 import type { DirectorConfig } from '../../../model/config/config.ts';
+import type { VipConfig } from '../../../model/config/schema/vip.ts';
 import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
-import type { InstanceConfig, VipConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
+import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
-import type { InstanceSetup, Tracker, VirtualAddress } from './instance-setup.ts';
+import { CONVERTED_FIELDS, type InstanceSetup, type Tracker, type VirtualAddress } from './instance-setup.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from './timer-intervals.ts';
 import { moveToVirtualMac, resolveVirtualMac } from './virtual-mac.ts';
 import type { VrrpConfig } from './vrrp-config.ts';
@@ -57,50 +58,37 @@ function resolveInstanceSetup(
   speaker: VrrpRouterConfig,
   own: readonly HostAddress[],
 ): InstanceSetup {
-  const { name, vrid, version, family, transport, advertIntervalMs, checksum, preempt, preemptDelayMs, garp } =
-    instance;
   const others = instance.speakers.filter(({ director }) => director !== speaker.director);
   const managed = others.flatMap(({ source }) => source ?? []);
   const peers = [...managed, ...instance.foreignPeers];
   const virtualMac = resolveVirtualMac(instance);
   const addresses = [...instance.vips, ...instance.extraVips].map((vip) => resolveVip(vip, own, speaker.interface));
+  const plain = Object.entries(instance).filter(([name]) => !CONVERTED_FIELDS.some((field) => field === name));
   return {
-    name,
-    vrid,
-    version,
-    family,
+    ...(Object.fromEntries(plain) as Omit<InstanceConfig, (typeof CONVERTED_FIELDS)[number]>),
     interface: speaker.interface,
     source: speaker.source ?? findLinkLocalAddress(speaker.interface, own),
     ...(virtualMac === null ? {} : { virtualMac }),
     basePriority: speaker.priority,
     advertised: instance.vips.map(({ address }) => address),
     addresses: moveToVirtualMac(addresses, speaker.interface, virtualMac).map((vip) => limitPrefix(vip, own, config)),
-    ...(instance.routes && { routes: instance.routes }),
-    ...(instance.dontTrackPrimary && { dontTrackPrimary: true }),
-    ...(instance.answerLowerPriority === false && { answerLowerPriority: false }),
     ...(hasLowerPriorityCommand(instance, config) && { reportsLowerPriority: true }),
-    transport,
     group: instance.multicastGroup,
     ...(isRouted(instance, speaker.interface, peers, addresses, own) && { isRouted: true }),
     peers,
     managed,
     unnamed: others.length - managed.length,
     neighbours: listNeighbourAddresses(config, instance, speaker),
-    advertIntervalMs,
-    checksum,
     // Validation cannot see the value behind a secret reference. keepalived also cuts a longer password.
     password: instance.authentication?.pass.value.slice(0, MAX_PASSWORD_BYTES) ?? null,
     ...(instance.authentication?.type === 'ah' && { usesAh: true }),
-    preempt,
-    preemptDelayMs,
-    garp,
     track: resolveTrackers(config, instance),
     startAfter: {
-      linkUpMs: instance.startAfter.linkUpMs,
+      ...instance.startAfter,
       verdicts: instance.startAfter.verdicts && config.services.length > 0,
     },
     ...(config.services.length > 0 ? { needsTable: true } : {}),
-    syncGroup: config.syncGroups.find(({ members }) => members.includes(name))?.name ?? null,
+    syncGroup: config.syncGroups.find(({ members }) => members.includes(instance.name))?.name ?? null,
   };
 }
 
@@ -191,20 +179,12 @@ function resolveStaticVips(
  * it uses `fallback`.
  */
 function resolveVip(vip: VipConfig, own: readonly HostAddress[], fallback: string): VirtualAddress {
-  const { address, prefixLength, label, scope, broadcast } = vip;
+  const { address } = vip;
   const containing = (isLinkLocal(address) ? [] : own)
     .filter((host) => getFamily(host.address) === getFamily(address) && host.prefixLength < getHostPrefix(address))
     .filter((host) => isInNetwork(address, host.address, host.prefixLength))
     .sort((a, b) => b.prefixLength - a.prefixLength);
-  return {
-    address,
-    prefixLength,
-    label,
-    scope,
-    broadcast,
-    interface: vip.interface ?? containing[0]?.interface ?? fallback,
-    ...(vip.noTrack && { noTrack: true }),
-  };
+  return { ...vip, interface: vip.interface ?? containing[0]?.interface ?? fallback };
 }
 
 /**

@@ -2,12 +2,11 @@
 
 import { getFamily } from '../../../model/address.ts';
 import { listAnnouncedVips } from '../../../model/config/bgp.ts';
-import type { AnnouncementConfig, BgpConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { AnnouncementConfig, BgpConfig } from '../../../model/config/schema/bgp.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { collectAnnouncedVips, formatTooFewDirectors, listLeasedVips } from '../../../model/status/announcements.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { concernsAnnouncement } from '../verify/state-finding.ts';
 

@@ -5,9 +5,10 @@
 import { listCandidatePaths } from '../../../model/command-environment.ts';
 import { listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config } from '../../../model/config/config.ts';
-import type { RunAs } from '../../../model/config/run-as.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
+import { listNotifyCommands } from '../../../model/config/schema/notify.ts';
+import type { RunAs } from '../../../model/config/schema/run-as.ts';
 import { formatCommand } from '../../../model/config/shell-command.ts';
-import { type Argv, listNotifyCommands } from '../../../model/config/vrrp-instance.ts';
 import type { ScriptLine } from '../../host/facts/keepalived.ts';
 
 export interface NotifyCommand {

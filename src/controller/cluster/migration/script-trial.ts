@@ -3,9 +3,9 @@
  * The trial needs nothing from lvsctl on the host, and leaves nothing behind apart from what the script itself does.
  */
 import { COMMAND_ENVIRONMENT } from '../../../model/command-environment.ts';
-import type { RunAs } from '../../../model/config/run-as.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
 import { findSandboxHint } from '../../../model/config/sandbox-hint.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import type { RunAs } from '../../../model/config/schema/run-as.ts';
 import { AGENT_CAPABILITIES, listSandboxSettings, SCRIPT_USER } from '../../host/desired/agent-units.ts';
 import { describeCommands, PING_GROUP_RANGE } from '../../host/desired/director-commands.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';

@@ -4,8 +4,8 @@
  */
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/schema/run-as.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';

@@ -1,6 +1,13 @@
 /** Compares two trees of settings key by key, and formats their values without secrets. Does no I/O. */
+
 import { formatFlow } from '../../../model/config/describe/format-yaml.ts';
-import { isSettingList, isSettings, type Setting, type Settings } from '../../../model/config/describe/setting.ts';
+import {
+  areSettingsEqual,
+  isSettingList,
+  isSettings,
+  type Setting,
+  type Settings,
+} from '../../../model/config/describe/setting.ts';
 import { toYamlTree } from '../../../model/config/describe/settings-to-yaml.ts';
 import { maskUrl } from '../../../model/config/webhook-url.ts';
 
@@ -18,7 +25,7 @@ export function diffSettings(
 ): SettingDifference[] {
   const [left, right] = [toComparable(before, path), toComparable(after, path)];
   if (!isSettings(left) || !isSettings(right))
-    return serialize(left) === serialize(right) ? [] : [{ path, before: left, after: right }];
+    return areSettingsEqual(left, right) ? [] : [{ path, before: left, after: right }];
   const keys = new Set([...left.keys(), ...right.keys()]);
   return [...keys].flatMap((key) => diffSettings(left.get(key), right.get(key), [...path, key]));
 }
@@ -40,10 +47,6 @@ function indexEntries(list: readonly Setting[], getName: (entry: Settings) => st
   return new Map(
     groups.flatMap(([name, entries]) => entries.map((entry, at) => [at === 0 ? name : `${name}#${at + 1}`, entry])),
   );
-}
-
-function serialize(setting: Setting | undefined): string | undefined {
-  return JSON.stringify(setting, (_key, value) => (isSettings(value) ? [...value] : value));
 }
 
 const HIDDEN = '***';

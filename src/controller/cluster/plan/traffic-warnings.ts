@@ -1,18 +1,18 @@
 /** Finds the changes between two configurations that cut connections or move traffic. Does no I/O. */
 
 import { type Address, formatEndpoint } from '../../../model/address.ts';
-import { listAnnouncedVips } from '../../../model/config/bgp.ts';
+import { LEASE_INTERFACE, listAnnouncedVips } from '../../../model/config/bgp.ts';
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../../model/config/connection-sync.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
-import { formatDuration } from '../../../model/config/describe/setting.ts';
+import { formatDuration } from '../../../model/config/duration.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { acceptsPort, getServiceFamily } from '../../../model/config/listeners.ts';
+import { listVipAssignments } from '../../../model/config/validate/address-rules.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listMembers } from '../removed-hosts/removed-host-records.ts';
-import { listBgpWarnings } from './bgp-warnings.ts';
 
 export interface TrafficWarning {
   /** The topology keys of the entry that the warning is about. */
@@ -231,4 +231,26 @@ function warnOfKernelSettings(before: Config, after: Config): TrafficWarning[] {
   if (before.sync.enabled && !after.sync.enabled && after.directors.length > 1)
     warnings.push({ path: ['sync'], what: 'sync: connections no longer survive the failure of a director' });
   return warnings;
+}
+
+function listBgpWarnings(before: Config, after: Config): { path: string[]; what: string }[] {
+  const selectAnnounced = (holding: Config, announcing: Config): string[] => {
+    const held = new Set(listVipAssignments(holding).map(({ vip }) => vip.address));
+    return listAnnouncedVips(announcing).filter((vip) => held.has(vip));
+  };
+  const isHandedOver = before.bgp?.daemon === 'bird' && after.bgp?.daemon === 'external';
+  return [
+    ...selectAnnounced(before, after).map(
+      (vip) =>
+        `${vip} becomes a routed address: no director answers ARP for it, so only clients behind a router reach it`,
+    ),
+    ...selectAnnounced(after, before).map(
+      (vip) => `${vip} is no longer announced: clients fail unless the routers have another route to it`,
+    ),
+    ...(isHandedOver
+      ? [
+          `BIRD keeps its configuration, which is now yours: it must export every VIP on ${LEASE_INTERFACE}, and your own firewall rules must allow BGP and BFD`,
+        ]
+      : []),
+  ].map((text) => ({ path: ['bgp'], what: `bgp: ${text}` }));
 }

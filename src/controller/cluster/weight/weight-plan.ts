@@ -2,7 +2,8 @@
 import type { Config } from '../../../model/config/config.ts';
 import { findWeightObjections, withOverriddenWeights } from '../../../model/config/drain-policy.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
-import type { SchedulerName, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { SchedulerName } from '../../../model/config/schema/scheduler.ts';
+import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { findServingRealservers, isManualWeight } from '../../../model/status/drain.ts';

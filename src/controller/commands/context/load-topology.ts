@@ -1,8 +1,9 @@
 /** Loads the topology file, so that all commands use the same search path, messages and exit code. */
-
+import { globSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Config } from '../../../model/config/config.ts';
+import { type FileProblem, type IncludedFiles, isGlob } from '../../../model/config/include/read-topology-tree.ts';
 import { type LoadedTopology, loadTopology } from '../../../model/config/load-topology.ts';
 import { createErrorAt, formatProblem, type Problem } from '../../../model/config/validation-problem.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
@@ -10,7 +11,6 @@ import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type GlobalOptions, type Output } from '../../output/output.ts';
 import { describeFileError, readTextFile, TextFileError } from '../../read-text-file.ts';
-import { createIncludedFiles } from './included-files.ts';
 
 export { describeFileError };
 
@@ -86,4 +86,43 @@ export function reportInvalidFile(file: string, problems: readonly Problem[], ou
   printProblems(problems, output);
   const errors = problems.filter(({ severity }) => severity === 'error').length;
   return new Failure(EXIT.badInput, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
+}
+
+function createIncludedFiles(mainFile: string): IncludedFiles {
+  const locate = (path: string): string => (path === '' ? mainFile : resolve(dirname(mainFile), path));
+  return {
+    find(pattern, folder) {
+      const expanded = pattern.replace(/^~(?=\/)/, homedir);
+      const toPath = (match: string): string => (isAbsolute(match) ? match : join(folder, match));
+      if (!isGlob(pattern)) return [toPath(expanded)];
+      try {
+        const paths = globSync(expanded, { cwd: locate(folder) }).map(toPath);
+        // A broken link is kept, so that it is reported.
+        return paths.filter((path) => !statSync(locate(path), { throwIfNoEntry: false })?.isDirectory());
+      } catch (error) {
+        return toFileProblem(error);
+      }
+    },
+    identify(path) {
+      try {
+        return realpathSync.native(locate(path));
+      } catch {
+        return locate(path);
+      }
+    },
+    read(path) {
+      try {
+        return readTextFile(locate(path), 'yaml');
+      } catch (error) {
+        return toFileProblem(error);
+      }
+    },
+  };
+}
+
+function toFileProblem(error: unknown): FileProblem {
+  const position = error instanceof TextFileError ? error.position : null;
+  const { code } = error as NodeJS.ErrnoException;
+  const hint = code === 'EISDIR' ? '; to include its files, add /*.yaml' : '';
+  return { message: describeFileError(error as NodeJS.ErrnoException) + hint, ...(position !== null && { position }) };
 }

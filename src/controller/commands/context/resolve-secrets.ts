@@ -6,15 +6,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { BGP_PASSWORD } from '../../../model/config/bgp.ts';
-import type { BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
-import { replaceCheckSecrets } from '../../../model/config/check-secrets.ts';
-import type { AlertsConfig, Config } from '../../../model/config/config.ts';
+import type { Config } from '../../../model/config/config.ts';
 import { HMAC_KEY_FORMAT, parseHmacKey } from '../../../model/config/hmac-key.ts';
-import { mapVariants } from '../../../model/config/per-director.ts';
-import type { SecretSource } from '../../../model/config/secret-source.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-import type { WebhookConfig } from '../../../model/config/webhook.ts';
+import type { WebhookConfig } from '../../../model/config/schema/alerts.ts';
+import type { BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
+import { mapSecrets, type SecretSource } from '../../../model/config/secret-source.ts';
 import { isProxyUrl, isWebhookUrl, PROXY_URL_FORMAT, WEBHOOK_URL_FORMAT } from '../../../model/config/webhook-url.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -27,15 +23,19 @@ import { describeFileError } from './load-topology.ts';
  * value
  */
 export async function resolveSecrets(config: Config): Promise<Config> {
-  // Resolve references only in the fields that can contain secrets. Other values, such as the HTTP headers of a health
-  // check, can look like a secret reference too. They must not be resolved, especially because `lvsctl rollback` takes
-  // its configuration from a director.
+  const { scripts, instances, syncGroups, services, bgp, alerts } = config;
+  const { smtp, ...resolved } = await resolveAllSecrets({
+    scripts,
+    instances,
+    syncGroups,
+    services,
+    smtp: alerts.smtp,
+  });
   const resolvedConfig: Config = {
     ...config,
-    instances: await Promise.all(config.instances.map((instance) => mapVariants(instance, resolveInstanceSecrets))),
-    ...(config.bgp && { bgp: { ...config.bgp, peers: await Promise.all(config.bgp.peers.map(resolvePeerPassword)) } }),
-    alerts: await resolveAlertSecrets(config.alerts),
-    services: await resolveCheckSecrets(config.services),
+    ...resolved,
+    ...(bgp && { bgp: { ...bgp, peers: await Promise.all(bgp.peers.map(resolvePeerPassword)) } }),
+    alerts: { smtp, webhook: alerts.webhook && (await resolveWebhookSecrets(alerts.webhook)) },
   };
   for (const [index, { name, hmac }] of resolvedConfig.instances.entries()) {
     const key = hmac === null ? {} : parseHmacKey(hmac.key.value);
@@ -49,15 +49,6 @@ export async function resolveSecrets(config: Config): Promise<Config> {
   return resolvedConfig;
 }
 
-async function resolveInstanceSecrets(instance: InstanceConfig): Promise<InstanceConfig> {
-  const { authentication, hmac } = instance;
-  return {
-    ...instance,
-    authentication: authentication && { ...authentication, pass: await resolveSecret(authentication.pass) },
-    hmac: hmac && { ...hmac, key: await resolveSecret(hmac.key) },
-  };
-}
-
 export async function resolvePeerPassword(peer: BgpPeerConfig): Promise<BgpPeerConfig> {
   if (peer.password === null) return peer;
   const password = await resolveSecret(peer.password);
@@ -66,13 +57,6 @@ export async function resolvePeerPassword(peer: BgpPeerConfig): Promise<BgpPeerC
     EXIT.badInput,
     `bgp.peers.${peer.name}.password: BIRD cannot use the value from ${describeReference(peer.password)}; expected ${BGP_PASSWORD.format}`,
   );
-}
-
-async function resolveAlertSecrets({ smtp, webhook }: AlertsConfig): Promise<AlertsConfig> {
-  return {
-    smtp: smtp && { ...smtp, password: smtp.password && (await resolveSecret(smtp.password)) },
-    webhook: webhook && (await resolveWebhookSecrets(webhook)),
-  };
 }
 
 async function resolveWebhookSecrets({ urlReference, ...webhook }: WebhookConfig): Promise<WebhookConfig> {
@@ -110,16 +94,15 @@ async function resolveWebhookValue(
 }
 
 /** Fetches each secret only once, because every realserver of a service has a copy of the service's checks. */
-async function resolveCheckSecrets(services: readonly ServiceConfig[]): Promise<ServiceConfig[]> {
+async function resolveAllSecrets<T>(part: T): Promise<T> {
   const toKey = ({ source, value }: SecretSource): string => `${source}:${value}`;
   const secrets = new Map<string, SecretSource>();
-  const collect = (secret: SecretSource): SecretSource => {
+  mapSecrets(part, (secret) => {
     secrets.set(toKey(secret), secret);
     return secret;
-  };
-  for (const service of services) replaceCheckSecrets(service, collect);
+  });
   for (const [key, secret] of secrets) secrets.set(key, await resolveSecret(secret));
-  return services.map((service) => replaceCheckSecrets(service, (secret) => secrets.get(toKey(secret)) ?? secret));
+  return secrets.size === 0 ? part : mapSecrets(part, (secret) => secrets.get(toKey(secret)) ?? secret);
 }
 
 async function resolveSecret(secret: SecretSource): Promise<SecretSource> {

@@ -3,8 +3,10 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
 import { undoAbandonedTrials } from '../../cluster/apply/trials.ts';
+import { rethrowOwnerConflict } from '../../cluster/cluster-ownership.ts';
 import { createRedactor } from '../../cluster/find-secrets.ts';
-import { acquireLock } from '../../cluster/lock.ts';
+import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
+import { acquireLock, type Lock } from '../../cluster/lock.ts';
 import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
 import type { ClusterContext } from '../../cluster/plan/plan.ts';
 import type { RunEvent } from '../../cluster/progress-event.ts';
@@ -12,9 +14,8 @@ import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
 import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
-import type { Connect } from '../../transport/ssh/connection.ts';
+import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { handleInterrupts, type Interrupt } from './interrupt-handler.ts';
-import { type ExcludedDirectors, lockWithExcludedDirectors } from './lock-excluded-directors.ts';
 import { toLockFailure } from './lock-failure.ts';
 import { createLockHolder } from './operator-identity-and-prompt.ts';
 
@@ -167,4 +168,47 @@ function joinHints(message: string, hints: readonly string[]): string {
 function stripHostPrefix(host: string, message: string): string {
   if (message.startsWith(`${host}: `)) return message.slice(host.length + 2);
   return message.startsWith(`${host} (`) ? message.slice(host.length + 2).replace('):', ':') : message;
+}
+
+/**
+ * The timeout for connecting to a director that `--limit` excludes. It is short, because such a director is often down.
+ */
+const CONNECT_TIMEOUT_MS = 5_000;
+
+export interface ExcludedDirectors {
+  /** The directors that `--limit` excludes. The run locks them, but does not read or change them. */
+  readonly excludedDirectors?: readonly HostConnection[];
+  readonly connect?: Connect;
+}
+
+/**
+ * Acquires the cluster lock on all directors, including those that `--limit` excludes. An excluded director that is
+ * unreachable is reported and skipped.
+ * @param acquire - receives the connections to the excluded directors, and must lock both them and the selected
+ * directors
+ */
+async function lockWithExcludedDirectors(
+  { excludedDirectors = [], connect }: ExcludedDirectors,
+  printLine: (line: string) => void,
+  acquire: (others: readonly Connection[]) => Promise<Lock>,
+): Promise<Lock> {
+  const failures: HostFailure[] = [];
+  const tryConnect = async (host: HostConnection): Promise<Connection | undefined> =>
+    connect?.(host, { connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: unknown) => {
+      failures.push(toHostFailure(host.name, error));
+      return undefined;
+    });
+  const others = (await Promise.all(excludedDirectors.map(tryConnect))).filter(
+    (connection) => connection !== undefined,
+  );
+  const close = () => Promise.allSettled(others.map((connection) => connection.close()));
+  try {
+    failures.forEach(rethrowOwnerConflict);
+    for (const { message } of failures) printLine(`continuing without the lock on an excluded director: ${message}`);
+    const lock = await acquire(others);
+    return { release: () => lock.release().finally(close) };
+  } catch (error) {
+    await close();
+    throw error;
+  }
 }

@@ -1,10 +1,10 @@
 /** `lvsctl export bird` and `lvsctl export frr`: print the configuration of a routing daemon that lvsctl does not manage. */
 
 import { Command } from 'commander';
-import { getFamily, parseAddress } from '../../../model/address.ts';
-import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
-import type { BgpConfig, BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
+import { getFamily, isLinkLocal, parseAddress } from '../../../model/address.ts';
+import { findSessionSource, listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import type { BgpConfig, BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
 import { renderBirdDirector, renderBirdRouter } from '../../convert/routing/bird-lines.ts';
 import { renderFrrDirector, renderFrrRouter } from '../../convert/routing/frr-lines.ts';
 import { selectDirectorRouting, selectRouterRouting } from '../../convert/routing/routing-subject.ts';
@@ -14,7 +14,6 @@ import { createOutput } from '../../output/output.ts';
 import { readTopology, type TopologyOptions } from '../context/load-topology.ts';
 import { resolvePeerPassword } from '../context/resolve-secrets.ts';
 import { collectRepeated } from '../context/shared-options.ts';
-import { type SessionOptions, withSessionOptions } from './session-options.ts';
 
 interface RoutingOptions extends TopologyOptions, SessionOptions {
   readonly director?: string;
@@ -150,4 +149,51 @@ async function withPassword(peer: BgpPeerConfig, daemon: Daemon, { secrets }: Ro
   if (daemon === 'frr' && resolved.password?.value.includes(' '))
     throw new Failure(EXIT.badInput, `bgp.peers.${peer.name}.password: FRR cannot use a password with a space`);
   return resolved;
+}
+
+export interface SessionOptions {
+  readonly asn?: string;
+  readonly peer?: readonly string[];
+}
+
+/** The defaults of `bgp.peers`. */
+const PEER_DEFAULTS = { bfd: { intervalMs: 300, multiplier: 3 }, holdTimeMs: 9_000, password: null, interface: null };
+const MAX_ASN = 0xffff_fffe;
+
+/**
+ * Reads --asn and --peer. They stand in for `bgp.asn` and `bgp.peers`, which an external daemon does not have.
+ * @throws Failure (bad input), with all problems
+ */
+function withSessionOptions(config: Config, bgp: BgpConfig, { asn, peer = [] }: SessionOptions): BgpConfig {
+  if (asn === undefined && peer.length === 0) return bgp;
+  if (bgp.daemon === 'bird')
+    throw new Failure(EXIT.badInput, '--asn and --peer are only for `daemon: external`', [
+      'leave them out: this topology has bgp.asn and bgp.peers',
+    ]);
+  const peers = peer.map((text) => parsePeer(text, config, bgp));
+  const problems = [
+    ...(asn === undefined ? ['--peer needs --asn, the AS number of the directors'] : []),
+    ...(asn === undefined || isAsn(asn) ? [] : [`--asn ${asn}: expected an AS number from 1 to ${MAX_ASN}`]),
+    ...peers.filter((found) => typeof found === 'string'),
+  ];
+  const valid = peers.filter((found) => typeof found !== 'string');
+  if (new Set(valid.map(({ address }) => address)).size < valid.length) problems.push('--peer names an address twice');
+  if (problems.length > 0) throw new Failure(EXIT.badInput, problems.join('; '));
+  return { ...bgp, asn: Number(asn), peers: valid };
+}
+
+function isAsn(text: string): boolean {
+  return /^[1-9]\d*$/.test(text) && Number(text) <= MAX_ASN;
+}
+
+/** @returns the peer, or the problem */
+function parsePeer(text: string, config: Config, { announcements }: BgpConfig): BgpPeerConfig | string {
+  const [, host = '', asn = ''] = /^(.*)=(.*)$/.exec(text) ?? [];
+  const address = parseAddress(host);
+  if (address === undefined || isLinkLocal(address) || !isAsn(asn))
+    return `--peer ${text}: expected the router's global address and AS number, such as 192.0.2.1=64512`;
+  const directors = [...new Set(announcements.flatMap((own) => own.directors))];
+  const peer = { ...PEER_DEFAULTS, name: address, address, asn: Number(asn), directors };
+  const unable = config.directors.find((one) => directors.includes(one.name) && !findSessionSource(one, peer));
+  return unable ? `--peer ${text}: ${unable.name} has no IPv${getFamily(address)} \`dip\` for the session` : peer;
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { buildTopologyJsonSchema } from '../../../model/config/json-schema.ts';
+import { buildTopologyJsonSchema } from '../../../model/config/explain-keys.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';

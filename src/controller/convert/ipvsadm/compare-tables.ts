@@ -1,4 +1,5 @@
 /** Compares a director's IPVS table with the table that a topology produces. */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { Origin } from '../editable-yaml-tree.ts';
@@ -8,6 +9,7 @@ import {
   formatListener,
   type IpvsDestination,
   type IpvsService,
+  LIMITS,
   parseIpvsadmRules,
 } from './parse-rules.ts';
 
@@ -92,12 +94,15 @@ function compareDestination(
   const isWeightDynamic =
     (isSorry && found.weight <= 1) ||
     checks.some((check) => found.weight === 0 || (check.kind === 'script' && check.setsWeight));
-  const describe = ({ mode, port, weight, tunnel, upperThreshold, lowerThreshold }: IpvsDestination): Settings => ({
+  const describe = ({ mode, port, weight, tunnel, ...limits }: IpvsDestination): Settings => ({
     'the mode': mode,
     ...(found.mode === wanted.mode ? { 'the port': port ?? 0 } : {}),
     ...(isWeightDynamic ? {} : { 'the weight': weight }),
     ...(isComplete
-      ? { 'the tunnel': tunnel || 'ipip', 'the upper threshold': upperThreshold, 'the lower threshold': lowerThreshold }
+      ? {
+          'the tunnel': tunnel || 'ipip',
+          ...Object.fromEntries(LIMITS.map(([name, , , title]) => [title, limits[name]])),
+        }
       : {}),
   });
   return compareSettings(describe(found), describe(wanted));

@@ -7,6 +7,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { omitUnusedDestinations } from '../../../model/config/per-director.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { LIMITS } from './parse-rules.ts';
 
 const PROTOCOLS = { tcp: '-t', udp: '-u', sctp: '--sctp-service' } as const;
 const METHODS = { dr: '-g', nat: '-m', tun: '-i' } as const;
@@ -81,8 +82,7 @@ function formatDestinationArgs(
     ...encapsulated,
     '-w',
     String(config.weight),
-    ...(config.upperThreshold === 0 ? [] : ['-x', String(config.upperThreshold)]),
-    ...(config.lowerThreshold === 0 ? [] : ['-y', String(config.lowerThreshold)]),
+    ...LIMITS.flatMap(([name, option]) => (config[name] === 0 ? [] : [option, String(config[name])])),
   ].join(' ');
 }
 

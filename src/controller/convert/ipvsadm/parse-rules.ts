@@ -20,7 +20,14 @@ export interface IpvsService {
   readonly destinations: readonly IpvsDestination[];
 }
 
-export interface IpvsDestination {
+/** The numbers of a realserver that ipvsadm leaves out if they are 0: stored name, short and long option, and title. */
+export const LIMITS = [
+  ['upperThreshold', '-x', '--u-threshold', 'the upper threshold'],
+  ['lowerThreshold', '-y', '--l-threshold', 'the lower threshold'],
+] as const;
+type Limits = Readonly<Record<(typeof LIMITS)[number][0], number>>;
+
+export interface IpvsDestination extends Limits {
   readonly at: Origin;
   readonly address: Address;
   /** The port, or null unless the mode is NAT. The other modes do not change the port of a packet. */
@@ -29,8 +36,6 @@ export interface IpvsDestination {
   /** The tunnel settings in keepalived's words, such as `type gue port 6080 csum`. Empty for IPIP. */
   readonly tunnel: string;
   readonly weight: number;
-  readonly upperThreshold: number;
-  readonly lowerThreshold: number;
 }
 
 export interface ParsedRules {
@@ -98,8 +103,7 @@ const LONG_NAMES: ReadonlyMap<string, string> = new Map([
   ['-i', '--ipip'],
   ['-m', '--masquerading'],
   ['-w', '--weight'],
-  ['-x', '--u-threshold'],
-  ['-y', '--l-threshold'],
+  ...LIMITS.map(([, short, long]) => [short, long] as const),
 ]);
 const LONG_ONLY = ['--sctp-service', '--pe', '--tun-type', '--tun-port', '--tun-nocsum', '--tun-csum', '--tun-remcsum'];
 const KNOWN_OPTIONS: ReadonlySet<string> = new Set([...LONG_NAMES.values(), ...LONG_ONLY]);
@@ -197,8 +201,7 @@ function parseDestination(options: Options, listener: IpvsListener, at: Origin):
     mode,
     tunnel: describeTunnel(options),
     weight: parseCount(options, '--weight') ?? 1,
-    upperThreshold: parseCount(options, '--u-threshold') ?? 0,
-    lowerThreshold: parseCount(options, '--l-threshold') ?? 0,
+    ...(Object.fromEntries(LIMITS.map(([name, , long]) => [name, parseCount(options, long) ?? 0])) as Limits),
   };
 }
 
@@ -213,12 +216,24 @@ function describeTunnel(options: Options): string {
 function parseEndpoint(text: string): { readonly address: Address; readonly port?: number } {
   const whole = parseAddress(text);
   if (whole !== undefined) return { address: whole };
-  const [, host = '', port] = /^\[?(.*?)\]?(?::(\d{1,5}))?$/.exec(text) ?? [];
+  const [, host = '', word] = /^\[?(.*?)\]?(?::([\w-]+))?$/.exec(text) ?? [];
   const address = parseAddress(host);
-  if (address === undefined || Number(port) > 65_535)
+  const port = word === undefined || /^\d+$/.test(word) ? word : PORT_NAMES.get(word);
+  if (address === undefined || Number(port) > 65_535 || (word !== undefined && port === undefined))
     throw new RuleError(`${text} is not a numeric address and port; save the rules with ipvsadm -Sn`);
   return port === undefined ? { address } : { address, port: Number(port) };
 }
+
+/** Without -n, ipvsadm prints the names from /etc/services. These are the usual ones of Debian and RHEL. */
+const PORT_NAMES = new Map(
+  `ftp-data:20 ftp:21 ssh:22 telnet:23 smtp:25 domain:53 tftp:69 http:80 www:80 kerberos:88 pop3:110 ntp:123 imap:143
+  imap2:143 snmp:161 ldap:389 https:443 microsoft-ds:445 submissions:465 urd:465 smtps:465 syslog:514 rtsp:554
+  submission:587 ldaps:636 rsync:873 ftps:990 imaps:993 pop3s:995 socks:1080 openvpn:1194 ms-sql-s:1433 radius:1812
+  radius-acct:1813 mqtt:1883 nfs:2049 squid:3128 mysql:3306 ms-wbt-server:3389 sip:5060 xmpp-client:5222 postgres:5432
+  postgresql:5432 amqp:5672 redis:6379 sun-sr-https:6443 webcache:8080 pcsync-https:8443 memcache:11211`
+    .split(/\s+/)
+    .map((pair) => pair.split(':') as [string, string]),
+);
 
 function parseCount(options: Options, name: string): number | undefined {
   const text = options.get(name);

@@ -1,8 +1,8 @@
 /** Lists the tracked scripts and the script checks that keepalived runs on a director, and the accounts that it uses. */
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
 import { toShellCommand } from '../../../model/config/shell-command.ts';
-import type { Argv } from '../../../model/config/vrrp-instance.ts';
 import { type Draft, toPlainValue } from '../editable-yaml-tree.ts';
 import type { KeepalivedConfig } from './import/keepalived-config.ts';
 import { findService, listKeepalivedKeys } from './service-keys.ts';

@@ -3,8 +3,10 @@
 import { type Address, formatEndpoint, getHostPrefix, isInNetwork, parseAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { toSettings } from '../../../model/config/describe/setting.ts';
+import { NOTIFY_COMMANDS } from '../../../model/config/keywords/keepalived.ts';
+import type { NotifyConfig } from '../../../model/config/schema/notify.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { InstanceConfig, NotifyConfig } from '../../../model/config/vrrp-instance.ts';
+import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { MAIN_TABLE, type RouteConfig } from '../../../model/route.ts';
 import type { MarkRule } from '../../host/facts/mark-rules.ts';
 import { type Entry, toPlainValue } from '../editable-yaml-tree.ts';
@@ -14,7 +16,6 @@ import type { DirectorImport } from './import/import-keepalived.ts';
 import { formatImportNote, formatOrigin } from './import/import-notes.ts';
 import type { KeepalivedConfig } from './import/keepalived-config.ts';
 import type { KeepalivedService } from './import/keepalived-service.ts';
-import { NOTIFY_KEYS } from './import/notify-commands.ts';
 import type { KeepalivedInstance } from './import/vrrp-instance-block.ts';
 import { findService, listKeepalivedKeys } from './service-keys.ts';
 
@@ -133,7 +134,7 @@ function isSameRoute(imported: Readonly<Record<string, unknown>>, ours: RouteCon
 
 function listNotifyLosses(entries: readonly Entry[], ours: NotifyConfig | null): Loss[] {
   return listEntries(entries, 'notify').flatMap((found) => {
-    const keyword = Object.entries(NOTIFY_KEYS).find(([, key]) => key === found.key)?.[0];
+    const keyword = NOTIFY_COMMANDS.find(({ key }) => key === found.key)?.keyword;
     if (keyword === undefined || (ours !== null && toSettings(ours).has(found.key))) return [];
     return [createLoss(keyword, found, `the topology has no \`notify.${found.key}\` command`)];
   });

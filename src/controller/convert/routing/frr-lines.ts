@@ -1,7 +1,7 @@
 /** Renders FRR configuration for a director with `daemon: external`, and for a router. */
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import { LEASE_INTERFACE, listPrefixes, MED } from '../../../model/config/bgp.ts';
-import type { BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
+import type { BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
 import { type DirectorRouting, describeHashPolicy, type MarkedRoutes, type RouterRouting } from './routing-subject.ts';
 
 /** Marks the routes of leases inside FRR, so that the outbound policy needs no list of VIPs. */

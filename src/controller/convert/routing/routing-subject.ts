@@ -7,8 +7,8 @@ import {
   listBgpSessions,
   MED,
 } from '../../../model/config/bgp.ts';
-import type { BgpPeerConfig } from '../../../model/config/bgp-schema.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import type { BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
 
 export interface DirectorRouting {
   readonly cluster: string;

@@ -6,7 +6,7 @@
  * Stopping lvs-agent also stops lvs-vrrp, through ExecStop. PartOf is not used, because it would restart the VRRP
  * process whenever systemd restarts a crashed agent. PropagatesStopTo is not used, because it requires systemd 249.
  */
-import { UNCONFINED_SOCKET } from '../../../model/config/run-as.ts';
+import { UNCONFINED_SOCKET } from '../../../model/config/schema/run-as.ts';
 import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const AGENT_UNIT = 'lvs-agent.service';

@@ -11,7 +11,6 @@ import {
   listPrefixes,
   MED,
 } from '../../../model/config/bgp.ts';
-import type { AnnouncementConfig } from '../../../model/config/bgp-schema.ts';
 import {
   renderCommunity,
   renderDirectorSession,
@@ -19,6 +18,7 @@ import {
   SCAN_SECONDS,
 } from '../../../model/config/bird-statements.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
+import type { AnnouncementConfig } from '../../../model/config/schema/bgp.ts';
 
 export const BIRD_UNIT = 'bird.service';
 /** The suffixes of lvsctl's files beside BIRD's configuration. `reload` exists until BIRD has read the configuration. */

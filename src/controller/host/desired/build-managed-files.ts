@@ -1,25 +1,24 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
 
 import { LAST_RESORT_INTERFACE, LEASE_INTERFACE } from '../../../model/config/bgp.ts';
-import { renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
-import { renderSharesFile } from './cluster-shares-file.ts';
+import { AGENT_PATHS, renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import {
+  type ClusterShare,
   type DesiredDirector,
   type DesiredHost,
   EMPTY_REALSERVER_NETWORK,
   type FirewallAcceptRule,
   type RealserverNetwork,
 } from './desired-host.ts';
-import { renderDirectorScript } from './director-boot-script.ts';
 import { hasUnconfinedCommand } from './director-commands.ts';
-import { buildFirewallScriptFile, isFirewalldRule } from './firewall-script.ts';
+import { buildFirewallScriptFile, formatRuleRecord, isFirewalldRule } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
-import { renderModuleOptions, renderModulesFile } from './kernel-modules-file.ts';
-import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile } from './managed-file.ts';
+import { OPTIONAL_MODULE_PREFIX, renderModuleOptions, renderModulesFile } from './kernel-modules-file.ts';
+import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile, RECORD_MARK } from './managed-file.ts';
+import { listNetworkRecords } from './network-records.ts';
 import { needsRealserverUnit, renderRealserverScript } from './realserver-boot-script.ts';
 import { renderRealserverUnit } from './realserver-unit.ts';
 import { needsRouteWatcher, renderRouteWatcherUnit } from './route-watcher.ts';
-import { type OriginalSysctls, renderSysctlFile } from './sysctl-file.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
 /** The properties of a host on which its files depend. */
@@ -122,4 +121,71 @@ function renderNetworkManagerConfig(interfaces: readonly string[]): string {
   return `[keyfile]
 unmanaged-devices+=${interfaces.map((name) => `interface-name:${name}`).join(';')}
 `;
+}
+
+/**
+ * Returns the file that records what each cluster needs on a host, or '' if no cluster needs anything. With it, an
+ * apply of one cluster can keep the settings of the others without knowing their topologies.
+ */
+function renderSharesFile(shares: readonly ClusterShare[]): string {
+  return shares
+    .flatMap((share) => listShareRecords(share).map((record) => `${RECORD_MARK} for ${share.cluster} ${record}\n`))
+    .join('');
+}
+
+function listShareRecords({ isDirector, placed, sysctls, virtualSysctls, modules, opened }: ClusterShare): string[] {
+  return [
+    ...(isDirector ? ['director'] : []),
+    ...listNetworkRecords(placed),
+    ...Object.entries(sysctls).map(([key, value]) => `sysctl ${key} ${value}`),
+    ...Object.entries(virtualSysctls).map(([key, value]) => `virtual sysctl ${key} ${value}`),
+    ...modules.map(({ name, required }) => `module ${name}${required ? '' : ' optional'}`),
+    ...opened.map(formatRuleRecord),
+  ];
+}
+
+/**
+ * The script that runs before the agent starts. It loads the kernel modules and sets the sysctls that lvsctl manages.
+ * systemd normally does this at boot, but that can fail in three ways: modules-load may be disabled, a later sysctl.d
+ * file may override lvsctl's file, or the net.ipv4.vs keys may not exist yet.
+ *
+ * The agent sets temporary sysctl values during a drain or a planned failover. The script skips the sysctls while such
+ * values are set, because they must survive a restart of the agent.
+ */
+export function renderDirectorScript(): string {
+  return `#!/bin/sh
+[ ! -r ${MANAGED_PATHS.modules} ] || while read -r module; do
+  module=\${module#'${OPTIONAL_MODULE_PREFIX}'}
+  case $module in '' | '#'*) ;; *) modprobe -q "$module" ;; esac
+done <${MANAGED_PATHS.modules}
+! grep -qs '"before"' ${AGENT_PATHS.temporarySysctls} || exit 0
+for program in /usr/lib/systemd/systemd-sysctl /lib/systemd/systemd-sysctl; do
+  [ ! -x "$program" ] || exec "$program" ${MANAGED_PATHS.sysctl}
+done
+`;
+}
+
+/**
+ * Maps each sysctl key to the value that it had before lvsctl changed it. The value is null if the key did not exist,
+ * because its module was not loaded.
+ */
+export type OriginalSysctls = Readonly<Record<string, string | null>>;
+
+/**
+ * Returns lvsctl's sysctl.d file: the values for the next boot, and the original values for a later restore.
+ * @param transient - sysctls of interfaces that exist only while the agent runs; no original value is saved for them
+ */
+export function renderSysctlFile(
+  sysctls: Readonly<Record<string, string>>,
+  originals: OriginalSysctls,
+  transient: Readonly<Record<string, string>> = {},
+): string {
+  const keys = Object.keys(sysctls);
+  const records = keys.map((key) => {
+    const before = originals[key];
+    return before == null ? `${RECORD_MARK} was ${key}` : `${RECORD_MARK} was ${key} ${before}`;
+  });
+  // With a leading minus sign, a key that does not exist yet (its module loads later) is not an error (sysctl.d(5)).
+  const settings = Object.entries({ ...transient, ...sysctls }).map(([key, value]) => `-${key} = ${value}`);
+  return `${[...records, ...settings].join('\n')}\n`;
 }

@@ -2,9 +2,10 @@
 
 import { type ExecutedFile, listExecutedFiles } from '../../../model/config/command-executable-paths.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { pickRunAs, type RunAs } from '../../../model/config/run-as.ts';
+import type { Argv } from '../../../model/config/field-schemas.ts';
+import { listNotifyCommands } from '../../../model/config/schema/notify.ts';
+import { pickRunAs, type RunAs } from '../../../model/config/schema/run-as.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { type Argv, listNotifyCommands } from '../../../model/config/vrrp-instance.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
 
 /** A tracked script, a script check, or the commands of one `notify` section. */

@@ -2,14 +2,15 @@
 
 import { formatListenAddress } from '../../address.ts';
 import { toCanonicalJson } from '../canonical-json.ts';
-import type { CheckConfig } from '../health-check.ts';
+import { type CheckConfig, describeCheckKeys } from '../health-check.ts';
 import type { Listener } from '../listen-address-schema.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
+import { realserverEntry, sorryServer } from '../schema/service-realservers.ts';
+import { service } from '../schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
-import { describeCheckKeys } from './describe-check.ts';
 
-export function describeService(service: ServiceConfig): object {
-  const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = service;
+export function describeService(config: ServiceConfig): object {
+  const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = config;
   const { failOpenShare, sorry, externalMark, ftpPorts, ...rest } = others;
   const common = findCommonChecks(realservers);
   return {
@@ -24,7 +25,7 @@ export function describeService(service: ServiceConfig): object {
         : scheduler,
     realservers: realservers.map((destination) => describeDestination(destination, common.length)),
     checks: common.map(describeCheckKeys),
-    ...rest,
+    ...service.describe(rest),
     failOpen: { share: `${Math.round(failOpenShare * 100)}%` },
     sorry: sorry && describeSorry(sorry),
     name: null,
@@ -47,19 +48,20 @@ function findCommonChecks([first, ...others]: readonly DestinationConfig[]): rea
 }
 
 function describeDestination(destination: DestinationConfig, commonChecks: number): object {
-  const { name, port, upperThreshold, lowerThreshold, checks, ...rest } = destination;
-  // The topology expresses the value 0 of the port and of the thresholds by omitting the key.
+  const { name, port, weight, checks, ...rest } = destination;
   return {
     name,
+    // The topology expresses port 0 by omitting the key.
     port: port || null,
-    ...rest,
-    upperThreshold: upperThreshold || null,
-    lowerThreshold: lowerThreshold || null,
+    weight,
+    ...realserverEntry.describe(rest),
     checks: checks.slice(commonChecks).map(describeCheckKeys),
     address: null,
   };
 }
 
 function describeSorry(sorry: SorryConfig): string | object {
-  return sorry.kind === 'local' ? 'local' : { ...sorry, kind: null, checks: sorry.checks.map(describeCheckKeys) };
+  return sorry.kind === 'local'
+    ? 'local'
+    : { ...sorryServer.describe(sorry), kind: null, checks: sorry.checks.map(describeCheckKeys) };
 }

@@ -1,4 +1,5 @@
 /** Represents the values of a Config with the key names and value formats of the topology file. */
+import { formatDuration } from '../duration.ts';
 import type { SecretSource } from '../secret-source.ts';
 import { findShellText } from '../shell-command.ts';
 
@@ -15,8 +16,8 @@ export function isSettingList(value: Setting | undefined): value is readonly Set
 
 /**
  * Converts the fields of an object by the naming rules of Config: `onePacket` becomes `one_packet`, and
- * `slowStartMs: 30000` becomes `slow_start: 30s`. Fields without a value are omitted. A field that follows these rules
- * needs no code of its own, so that a new field appears in plans automatically.
+ * `slowStartMs: 30000` becomes `slow_start: 30s`. Fields without a value are omitted. A computed field that follows
+ * these rules needs no code of its own.
  */
 export function toSettings(fields: object): Settings {
   return new Map(
@@ -40,21 +41,9 @@ function toSetting(value: unknown): Setting {
   return 'source' in value && 'value' in value ? (value as SecretSource) : toSettings(value);
 }
 
-const UNITS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-  ['s', 1000],
-] as const;
-
-/** Formats milliseconds with the largest unit that gives a whole number, such as `10m`. */
-export function formatDuration(ms: number): string {
-  if (ms === 0) return '0s';
-  const [unit, size] = UNITS.find(([, unitMs]) => ms % unitMs === 0) ?? ['ms', 1];
-  return `${ms / size}${unit}`;
-}
-
-export function areSettingsEqual(setting: Setting, other: Setting | undefined): boolean {
-  const serialize = (value: unknown) => JSON.stringify(value, (_, part) => (isSettings(part) ? [...part] : part));
-  return serialize(setting) === serialize(other);
+/** The order of the keys in a mapping does not matter, because a stored configuration has its fields sorted. */
+export function areSettingsEqual(setting: Setting | undefined, other: Setting | undefined): boolean {
+  const sort = (_key: string, part: unknown): unknown =>
+    isSettings(part) ? [...part].sort(([a], [b]) => (a < b ? -1 : 1)) : part;
+  return JSON.stringify(setting, sort) === JSON.stringify(other, sort);
 }

@@ -10,7 +10,6 @@ import { warnOfPastedCharacters } from '../text/pasted-characters.ts';
 import { TopologyOutline } from '../topology-outline.ts';
 import { createErrorAt, type Finding, findPosition, type Position } from '../validation-problem.ts';
 import { mergeTopologyFiles, omitExtensionKeys } from './merge-files.ts';
-import { rebasePaths } from './rebase-paths.ts';
 
 export interface FileProblem {
   readonly message: string;
@@ -163,4 +162,24 @@ class TreeReader {
 
 export function isGlob(pattern: string): boolean {
   return /[*?[{]/.test(pattern);
+}
+
+/** The keys that name a file on the operator's machine. Paths on the hosts are always absolute. */
+const PATH_KEY = /^inventory(?:\[\d+\])?$|^(?:(?:directors|realservers)\..+\.)?ssh\.identity$/;
+
+/** @param folder - the folder of the included file, relative to that of the main file */
+function rebasePaths(root: RawMap, folder: string): RawMap {
+  if (folder === '.') return root;
+  return { ...root, entries: new Map([...root.entries].map(([key, child]) => [key, rebaseNode(child, folder)])) };
+}
+
+function rebaseNode(raw: Raw, folder: string): Raw {
+  if (raw.kind === 'map') return rebasePaths(raw, folder);
+  if (raw.kind === 'list') return { ...raw, items: raw.items.map((item) => rebaseNode(item, folder)) };
+  if (raw.value === null || raw.value === '' || typeof raw.value === 'boolean') return raw;
+  const secretFile = /^\$\{file:([^}]+)\}$/.exec(raw.source)?.[1];
+  if (secretFile === undefined && !PATH_KEY.test(raw.path)) return raw;
+  const path = resolveFilePath(folder, secretFile ?? raw.source);
+  const value = secretFile === undefined ? path : `\${file:${path}}`;
+  return { ...raw, value, source: value };
 }

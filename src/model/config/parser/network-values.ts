@@ -1,20 +1,25 @@
 /** Parsers for IP addresses, `listen` entries (VIP, port and protocol), firewall marks and netmasks. */
+
+import * as z from 'zod/mini';
 import { type Address, addressToBytes, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
+import { addressSchema, nameSchema, portSchema, integer as storedInteger } from '../field-schemas.ts';
 import type { Listener, Protocol } from '../listen-address-schema.ts';
-import type { ValueParser } from './combinators.ts';
+import { type ValueParser, withSchema } from './combinators.ts';
 import { integer, scalar, text } from './scalars.ts';
 import { buildAnyCasePattern, readBoolean, readInteger } from './spellings.ts';
 
-export const address = scalar<Address>('an IP address such as 192.0.2.10', { type: 'string' }, (raw) => {
+const bareAddress = scalar<Address>('an IP address such as 192.0.2.10', { type: 'string' }, (raw) => {
   if (raw.source.includes('/')) return { because: 'has a prefix length; write the address without it' };
   return typeof raw.value === 'string' ? parseAddress(raw.value) : undefined;
 });
+
+export const address = withSchema(bareAddress, addressSchema);
 
 /**
  * Parses an address that a host already has. A prefix length, as `ip addr` prints it, is allowed and has no effect,
  * because lvsctl does not add the address and reads the subnet from the host.
  */
-export const hostAddress = scalar<Address>(address.expected, { type: 'string' }, ({ source }) => {
+const prefixedAddress = scalar<Address>(address.expected, { type: 'string' }, ({ source }) => {
   const [, host = '', length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(source) ?? [];
   const value = parseAddress(host);
   if (value === undefined || length === undefined) return value;
@@ -26,20 +31,25 @@ export const hostAddress = scalar<Address>(address.expected, { type: 'string' },
   return isNetwork ? { because: 'is a network, not the address of a host' } : value;
 });
 
+export const hostAddress = withSchema(prefixedAddress, addressSchema);
+
 /** Parses a key that turns source address translation on or off, or gives the new source address. */
-export const sourceAddress = scalar<boolean | Address>(
-  'true, false or an IP address',
-  { type: ['boolean', 'string'] },
-  (raw) => readBoolean(raw) ?? parseAddress(raw.source),
+export const sourceAddress = withSchema(
+  scalar<boolean | Address>(
+    'true, false or an IP address',
+    { type: ['boolean', 'string'] },
+    (raw) => readBoolean(raw) ?? parseAddress(raw.source),
+  ),
+  z.union([z.literal(true), addressSchema]),
 );
 
 /**
  * Parses a network interface name of at most 15 characters (IFNAMSIZ is 16, including the terminating NUL). '/', ':'
  * and whitespace are not allowed, because the kernel rejects them (dev_valid_name).
  */
-export const interfaceName: ValueParser<string> = text(
-  'an interface name such as eth1',
-  /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/,
+export const interfaceName: ValueParser<string> = withSchema(
+  text('an interface name such as eth1', /^(?!\.{1,2}$)[^\s/:\0]{1,15}$/),
+  nameSchema,
 );
 
 export const virtualInterfaceName: ValueParser<string> = text(
@@ -47,7 +57,7 @@ export const virtualInterfaceName: ValueParser<string> = text(
   /^(?!(?:all|default|lo)$)\w[\w.-]{0,14}$/,
 );
 
-export const port: ValueParser<number> = integer(1, 65535, 'a port from 1 to 65535');
+export const port: ValueParser<number> = withSchema(integer(1, 65535, 'a port from 1 to 65535'), portSchema);
 
 const LISTENER = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp|sctp))?$/i;
 
@@ -93,8 +103,13 @@ export const netmask: ValueParser<number> = scalar(
   },
 );
 
-/** Parses a range of firewall marks written as base and prefix length, such as `0x4c560000/16`. */
-export const markRange = scalar<{ readonly base: number; readonly prefixLength: number }>(
+/** All 32-bit firewall marks whose first `prefixLength` bits equal those of `base`. */
+interface MarkRange {
+  readonly base: number;
+  readonly prefixLength: number;
+}
+
+const typedMarkRange = scalar<MarkRange>(
   'a range of firewall marks such as 0x4c560000/16',
   { type: 'string', pattern: '^0x[0-9a-fA-F]{1,8}/\\d{1,2}$' },
   (raw) => {
@@ -106,3 +121,11 @@ export const markRange = scalar<{ readonly base: number; readonly prefixLength: 
     return { base: Number(base), prefixLength };
   },
 );
+
+export const markRange: ValueParser<MarkRange> = {
+  ...typedMarkRange,
+  schema: z.object({ base: storedInteger(0, 0xffff_ffff), prefixLength: storedInteger(0, 32) }),
+  describe: ({ base, prefixLength }: MarkRange) => `0x${base.toString(16)}/${prefixLength}`,
+};
+
+export const hostName: ValueParser<string> = text('a host name', /^[A-Za-z0-9_.:[\]-]+$/);

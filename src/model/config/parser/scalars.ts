@@ -1,8 +1,11 @@
 /** Parsers for scalar values: strings, numbers and durations. */
-import { DURATION_PATTERN, parseDuration } from '../duration.ts';
+
+import * as z from 'zod/mini';
+import { DURATION_PATTERN, formatDuration, parseDuration } from '../duration.ts';
+import { durationSchema, nameSchema, integer as storedInteger } from '../field-schemas.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { Finding } from '../validation-problem.ts';
-import { type Json, reportMismatch, type ValueParser } from './combinators.ts';
+import { type Json, reportMismatch, type ValueParser, withSchema } from './combinators.ts';
 import {
   buildAnyCasePattern,
   buildIntegerSchema,
@@ -42,6 +45,11 @@ export function scalar<T>(
   };
 }
 
+const anyText = z.string();
+
+export const HAS_REFERENCE = {
+  because: 'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
+} as const;
 export const NOT_A_STRING = { because: 'is not a string; put it in quotes' } as const;
 
 /**
@@ -53,17 +61,14 @@ export const NOT_A_STRING = { because: 'is not a string; put it in quotes' } as 
  */
 export function text(expected: string, pattern: RegExp = /^/): ValueParser<string> {
   const json = { type: ['string', 'number'], ...(pattern.source !== '^' && { pattern: pattern.source }) };
-  return scalar<string>(expected, json, (raw) => {
+  const parser = scalar<string>(expected, json, (raw) => {
     if (typeof raw.value === 'boolean') return NOT_A_STRING;
-    if (/(?<!\$)\$\{/.test(raw.source))
-      return {
-        because:
-          'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
-      };
+    if (/(?<!\$)\$\{/.test(raw.source)) return HAS_REFERENCE;
     const value = raw.source.replaceAll('$${', '${');
     if (value.includes('\0')) return { because: 'contains a NUL byte' };
     return pattern.test(value) ? value : undefined;
   });
+  return withSchema(parser, anyText);
 }
 
 /** Refuses a number without quotes, for a key where it would look like a port, as in `udp: 53`. */
@@ -83,19 +88,20 @@ export function notBareNumber(parser: ValueParser<string>): ValueParser<string> 
 /** Accepts a string or a number and returns its source text. Used for command arguments and sysctl values. */
 export const textOrNumber = scalar<string>('a string or a number', { type: ['string', 'number', 'boolean'] }, (raw) => {
   if (typeof raw.value !== 'string') return raw.source;
-  if (/(?<!\$)\$\{/.test(raw.value))
-    return {
-      because:
-        'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
-    };
+  if (/(?<!\$)\$\{/.test(raw.value)) return HAS_REFERENCE;
   return raw.value.includes('\0') ? { because: 'contains a NUL byte' } : raw.value.replaceAll('$${', '${');
 });
 
-export const flag: ValueParser<boolean> = scalar(
-  'true or false',
-  { type: ['boolean', 'string'], pattern: `^(${buildAnyCasePattern([...TRUE_WORDS, ...FALSE_WORDS])})$` },
-  readBoolean,
-);
+const FLAG_JSON = {
+  type: ['boolean', 'string'],
+  pattern: `^(${buildAnyCasePattern([...TRUE_WORDS, ...FALSE_WORDS])})$`,
+};
+
+export const flag: ValueParser<boolean> = {
+  ...scalar('true or false', FLAG_JSON, readBoolean),
+  schema: z.boolean(),
+  choices: [true, false],
+};
 
 export const onlyTrue: ValueParser<true> = scalar(
   'true',
@@ -115,7 +121,8 @@ export function integer(
   max: number,
   expected = `a whole number from ${min} to ${max}`,
 ): ValueParser<number> {
-  return scalar(expected, buildIntegerSchema(min, max), (raw) => readInteger(raw, min, max));
+  const parser = scalar(expected, buildIntegerSchema(min, max), (raw) => readInteger(raw, min, max));
+  return withSchema(parser, storedInteger(min, max));
 }
 
 /** Creates a parser that accepts only the given strings, in any letter case. */
@@ -134,6 +141,8 @@ export function oneOfWithSynonyms<const W extends string>(
   return {
     expected,
     json: buildKeywordSchema(choices, words),
+    schema: z.literal(choices),
+    choices,
     children: [],
     parse(raw, findings) {
       if (raw.kind !== 'scalar') return reportMismatch(raw, expected, findings);
@@ -159,7 +168,7 @@ export function duration(limits: DurationLimits = { min: '1ms', max: '30d' }): V
   const [min, max, step] = [limits.min, limits.max, limits.step ?? '1ms'].map((item) => parseDuration(item) ?? 0);
   const stepText = limits.step === undefined ? '' : ` in steps of ${limits.step}`;
   const expected = `a duration such as ${limits.step === '1s' ? '30s' : '250ms, 1s'} or 5m, from ${limits.min} to ${limits.max}${stepText}`;
-  return scalar<number>(expected, { type: 'string', pattern: DURATION_PATTERN.source }, (raw) => {
+  const parser = scalar<number>(expected, { type: 'string', pattern: DURATION_PATTERN.source }, (raw) => {
     if (typeof raw.value === 'number' || /^\d{1,12}$/.test(raw.source)) {
       return { because: `has no unit; write ${raw.source}s for seconds or ${raw.source}ms for milliseconds` };
     }
@@ -167,6 +176,7 @@ export function duration(limits: DurationLimits = { min: '1ms', max: '30d' }): V
     if (ms === undefined || ms < (min ?? 0) || ms > (max ?? 0) || ms % (step ?? 1) !== 0) return undefined;
     return ms;
   });
+  return { ...parser, schema: durationSchema, describe: formatDuration };
 }
 
 /** Parses a percentage: `60%` → 0.6 */
@@ -180,6 +190,12 @@ export const share: ValueParser<number> = scalar(
 );
 
 /** Parses the name of a host, group, VRRP instance or service. */
-export const name: ValueParser<string> = text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
+export const name: ValueParser<string> = withSchema(
+  text('a name (letters, digits, . _ -)', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/),
+  nameSchema,
+);
 
 export const absolutePath: ValueParser<string> = text('an absolute path', /^\/[^\0]*$/);
+
+export const line: ValueParser<string> = text('text without line breaks', /^[^\r\n\0]*$/);
+export const headerName: ValueParser<string> = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);

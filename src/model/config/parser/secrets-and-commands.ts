@@ -1,9 +1,11 @@
 /** Parsers for secrets and commands. */
+
+import * as z from 'zod/mini';
+import { type Argv, argvSchema, literalSecret } from '../field-schemas.ts';
 import type { SecretSource } from '../secret-source.ts';
 import { toShellCommand } from '../shell-command.ts';
-import type { Argv } from '../vrrp-instance.ts';
-import { alternatives, reportMismatch, strictList, type ValueParser } from './combinators.ts';
-import { NOT_A_STRING, scalar, textOrNumber } from './scalars.ts';
+import { alternatives, reportMismatch, strictList, type ValueParser, withSchema } from './combinators.ts';
+import { HAS_REFERENCE, NOT_A_STRING, scalar, textOrNumber } from './scalars.ts';
 import { createNodeError, describeNode, type RawScalar } from './yaml-node-tree.ts';
 
 const SECRET = 'a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string';
@@ -17,6 +19,7 @@ const REFERENCE = /^\$\{(env|file|cmd):([^}]+)\}$/;
 export const secret: ValueParser<SecretSource> = {
   expected: SECRET,
   json: { type: ['string', 'number'] },
+  schema: literalSecret(z.string()),
   children: [],
   parse(raw, findings) {
     if (raw.kind !== 'scalar' || raw.value === null) return reportMismatch(raw, SECRET, findings);
@@ -49,11 +52,7 @@ const COMMAND = 'a command: a list of a program and its arguments, or a string t
 /** Parses a shell string. `${NAME}` is left to the shell, because it cannot be mistaken for a secret reference. */
 const shellString = scalar<Argv>(COMMAND, { type: 'string', pattern: '\\S' }, ({ value }) => {
   if (typeof value !== 'string' || value.trim() === '') return undefined;
-  if (/(?<!\$)\$\{(env|file|cmd):/.test(value))
-    return {
-      because:
-        'contains a secret reference, which this key does not support; if you mean the literal text ${, write $${',
-    };
+  if (/(?<!\$)\$\{(env|file|cmd):/.test(value)) return HAS_REFERENCE;
   if (value.includes('\0')) return { because: 'contains a NUL byte' };
   if (/^[-+]/.test(value)) return { because: 'starts with an option instead of a program' };
   return toShellCommand(value.replaceAll('$${', () => '${'));
@@ -79,4 +78,7 @@ const argumentList: ValueParser<Argv> = {
 };
 
 /** Parses a command. A list runs without a shell, and a program without a slash is looked up in the PATH. */
-export const argv: ValueParser<Argv> = alternatives(COMMAND, { list: argumentList, scalar: shellString });
+export const argv: ValueParser<Argv> = withSchema(
+  alternatives(COMMAND, { list: argumentList, scalar: shellString }),
+  argvSchema,
+);

@@ -7,15 +7,13 @@ import { type Address, type Family, getFamily } from '../../address.ts';
 import type { ConnectionSyncConfig, IpvsConfig } from '../config.ts';
 import { isDefaultThreshold, SYNC_BY_PACKETS } from '../connection-sync.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
+import { ipvs, sync } from '../schema/cluster-settings.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
 export function resolveConnectionSync(rawTopology: RawTopology): ConnectionSyncConfig {
   const [firstInstance] = rawTopology.vrrp;
-  const { unmanaged_peers: unmanagedPeers, ...settings } = rawTopology.sync;
   return {
-    ...settings,
-    ...(unmanagedPeers && { unmanagedPeers }),
-    interface: rawTopology.sync.interface ?? null,
+    ...sync.store(rawTopology.sync),
     id: rawTopology.sync.id ?? firstInstance?.[1].vrid ?? 1,
     ...resolveThreshold(rawTopology),
     group: rawTopology.sync.group ?? DEFAULT_SYNC_GROUPS[selectSyncFamily(rawTopology)],
@@ -87,14 +85,9 @@ function getDefaultSysctls(rawTopology: RawTopology): Readonly<Record<string, st
 }
 
 export function resolveIpvs(rawTopology: RawTopology): IpvsConfig {
-  const { timeouts } = rawTopology.ipvs;
   const wait = rawTopology.services.some(([, service]) => waitsForPersistentClients(service));
   return {
-    timeoutsMs: { tcp: timeouts.tcp ?? null, tcpFin: timeouts.tcp_fin ?? null, udp: timeouts.udp ?? null },
-    connectionTableBits: rawTopology.ipvs.connection_table_bits ?? null,
-    onStart: rawTopology.ipvs.on_start,
-    onStop: rawTopology.ipvs.on_stop,
-    probeMarks: rawTopology.ipvs.probe_marks,
+    ...ipvs.store(rawTopology.ipvs),
     sysctl: {
       ...getDefaultSysctls(rawTopology),
       ...(wait ? { expire_quiescent_template: '0' } : {}),

@@ -3,58 +3,52 @@
  * other keys.
  */
 
-import { replaceCheckSecrets } from '../check-secrets.ts';
-import type { Config, DirectorConfig, RealserverConfig, SshConfig } from '../config.ts';
+import type { AlertsConfig, Config, DirectorConfig, RealserverConfig, SshConfig } from '../config.ts';
 import { resolveFilePath } from '../file-path.ts';
-import type { RawTopology } from '../schema/topology.ts';
-import type { TrackScriptConfig } from '../vrrp-instance.ts';
-import { resolveAlerts } from './alerts.ts';
+import { smtp, webhook } from '../schema/alerts.ts';
+import { director, realserver } from '../schema/hosts.ts';
+import { type RawTopology, topology } from '../schema/topology.ts';
+import { script } from '../schema/track-script.ts';
+import { syncGroup } from '../schema/vrrp-instance.ts';
+import { mapSecrets } from '../secret-source.ts';
 import { resolveBgp } from './bgp.ts';
 import { resolveConnectionSync, resolveIpvs } from './ipvs-settings.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { resolveRunAs } from './run-as.ts';
-import { resolveSecretPath } from './secret-source.ts';
 import { resolveServices } from './virtual-service.ts';
-import { resolveInstances, resolveSyncGroups } from './vrrp-instance.ts';
+import { resolveInstances } from './vrrp-instance.ts';
 
 /**
  * Builds the Config from the parsed topology. A Config is always returned, but it is valid only if no error was
  * reported through `context.report`.
  */
-export function resolveConfig(context: ResolveContext): Config {
-  const { rawTopology, base } = context;
+export function resolveConfig(given: ResolveContext): Config {
+  const { base } = given;
+  const rawTopology = mapSecrets(given.rawTopology, (secret) =>
+    secret.source === 'file' ? { ...secret, value: resolveFilePath(base, secret.value) } : secret,
+  );
+  const context = { ...given, rawTopology };
   return {
-    cluster: rawTopology.cluster,
+    ...topology.store(rawTopology),
     ssh: resolveSsh(rawTopology.ssh, base),
     inventory: rawTopology.inventory === undefined ? null : resolveFilePath(base, rawTopology.inventory),
-    firewall: rawTopology.firewall,
     directors: resolveDirectors(context),
     realservers: resolveRealservers(context),
-    ...(rawTopology.external_vips.length > 0 && { externalVips: rawTopology.external_vips }),
     ...(rawTopology.bgp && { bgp: resolveBgp(rawTopology.bgp, context) }),
-    scripts: resolveScripts(rawTopology),
+    scripts: rawTopology.scripts.map(([name, raw]) => ({ name, ...script.store(raw) })),
     instances: resolveInstances(context),
-    syncGroups: resolveSyncGroups(context),
+    syncGroups: rawTopology.sync_groups.map(([name, raw]) => ({ name, ...syncGroup.store(raw) })),
     sync: resolveConnectionSync(rawTopology),
     ipvs: resolveIpvs(rawTopology),
-    alerts: resolveAlerts(rawTopology.alerts, base),
-    metrics: {
-      port: rawTopology.metrics.port ?? null,
-      interface: rawTopology.metrics.interface ?? null,
-      textfile: rawTopology.metrics.textfile ?? null,
-    },
+    alerts: resolveAlerts(rawTopology.alerts),
     dns: Object.fromEntries(rawTopology.dns),
-    services: resolveServices(context).map((service) =>
-      replaceCheckSecrets(service, (secret) => resolveSecretPath(secret, context.base)),
-    ),
+    services: resolveServices(context),
   };
 }
 
 function resolveSsh(raw: RawTopology['ssh'], base: string): SshConfig {
   if (raw === undefined) return {};
   const identity = raw.identity === undefined ? undefined : resolveFilePath(base, raw.identity);
-  const { become_password: password, ...others } = raw;
-  const becomePassword = password && resolveSecretPath(password, base);
+  const { become_password: becomePassword, ...others } = raw;
   return Object.fromEntries(
     Object.entries({ ...others, identity, becomePassword }).filter(([, value]) => value !== undefined),
   );
@@ -66,7 +60,7 @@ function resolveDirectors({ rawTopology, base }: ResolveContext): DirectorConfig
     dips: raw.dip.flatMap(([interfaceName, addresses]) =>
       addresses.map((address) => ({ interface: interfaceName, address })),
     ),
-    vips: raw.vips,
+    ...director.store(raw),
     ssh: resolveSsh(raw.ssh, base),
     sysctl: Object.fromEntries(raw.sysctl),
   }));
@@ -75,11 +69,9 @@ function resolveDirectors({ rawTopology, base }: ResolveContext): DirectorConfig
 function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverConfig[] {
   return rawTopology.realservers.map(([name, raw]) => ({
     name,
-    rips: raw.rip,
-    weight: raw.weight,
+    ...realserver.store(raw),
     gateway: raw.gateway === 'external' ? null : (raw.gateway ?? null),
     ...(raw.gateway === 'external' && { externalGateway: true }),
-    ...(raw.masquerade !== false && { masquerade: raw.masquerade }),
     ...((!raw.managed || raw.ssh === false) && { unmanaged: true }),
     groups: rawTopology.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
     ssh: raw.ssh === false ? {} : resolveSsh(raw.ssh, base),
@@ -87,17 +79,18 @@ function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverCo
   }));
 }
 
-function resolveScripts(rawTopology: RawTopology): TrackScriptConfig[] {
-  return rawTopology.scripts.map(([name, raw]) => ({
-    name,
-    run: raw.run,
-    intervalMs: raw.interval,
-    timeoutMs: raw.timeout ?? raw.interval,
-    weight: raw.weight,
-    reverse: raw.reverse,
-    rise: raw.rise,
-    fall: raw.fall,
-    ...resolveRunAs(raw),
-    start: raw.start,
-  }));
+const MAIL_PORTS = { required: 465, starttls: 587, none: 25 } as const;
+
+function resolveAlerts({ smtp: mail, webhook: hook }: RawTopology['alerts']): AlertsConfig {
+  const ownSmtp = mail && {
+    ...smtp.store(mail),
+    server: mail.server.host,
+    port: mail.server.port ?? MAIL_PORTS[mail.tls],
+  };
+  const ownWebhook = hook && {
+    ...(hook.url.source === 'literal' ? { url: hook.url.value } : { url: '', urlReference: hook.url }),
+    headers: Object.fromEntries(hook.headers),
+    ...webhook.store(hook),
+  };
+  return { smtp: ownSmtp ?? null, webhook: ownWebhook ?? null };
 }

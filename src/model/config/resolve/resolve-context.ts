@@ -1,7 +1,8 @@
+/** What the functions that convert the parsed topology to a Config share. */
+
 import type { ProblemReporter } from '../problem-reporter.ts';
 import type { RawTopology } from '../schema/topology.ts';
 
-/** The shared input of the functions that convert the parsed topology to a Config. */
 export interface ResolveContext {
   readonly rawTopology: RawTopology;
   /** The folder that relative paths are resolved against. */

@@ -8,14 +8,16 @@ import { waitsForPersistentClients } from '../drain-policy.ts';
 import { listFtpPorts } from '../ftp-helper.ts';
 import type { CheckConfig } from '../health-check.ts';
 import { hasSeveralPorts } from '../listeners.ts';
+import { overlay, withDefaults } from '../parser/record.ts';
+import { type RawCheck, resolveCheck } from '../schema/health-check.ts';
+import { persistence } from '../schema/scheduler.ts';
+import { realserverEntry, sorryServer } from '../schema/service-realservers.ts';
 import type { RawTopology } from '../schema/topology.ts';
-import { DEFAULT_FAIL_OPEN_SHARE } from '../schema/virtual-service.ts';
-import type { DestinationConfig, RealserverNotifyConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
+import { DEFAULT_FAIL_OPEN_SHARE, onFail, service } from '../schema/virtual-service.ts';
+import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { collectAnnouncedVips } from './bgp.ts';
 import { assignMarks } from './firewall-marks.ts';
-import { resolveCheck } from './health-check.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { resolveNotifyOptions } from './run-as.ts';
 
 export type RawService = RawTopology['services'][number][1];
 type RawRealserverEntry = NonNullable<RawService['realservers']>[number];
@@ -49,6 +51,8 @@ export function hasFallbackFlag(scheduler: string): boolean {
   return scheduler === 'sh' || scheduler === 'mh';
 }
 
+const NO_ON_FAIL = withDefaults(onFail.keys, {});
+
 function resolveService(name: string, raw: RawService, mark: number | null, lookups: Lookups): ServiceConfig {
   const isAnnounced = raw.listen?.some(({ address }) => lookups.announcedVips.has(address)) ?? false;
   const scheduler = raw.scheduler ?? getDefaultScheduler(raw, isAnnounced);
@@ -58,35 +62,16 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     mark,
     ...(raw.fwmark?.external && { externalMark: { family: getServiceFamily(raw) } }),
     ...(isAnnounced && { announced: true }),
-    mode: raw.mode,
-    ...(raw.source_nat && { sourceNat: raw.source_nat }),
+    ...service.store(raw),
     ...resolveFtpPorts(raw),
-    tunnel: raw.tunnel,
     scheduler: scheduler.name,
     schedulerPort: scheduler.flags.includes('port'),
     schedulerFallback: hasFallbackFlag(scheduler.name) && (scheduler.fallback ?? true),
-    onePacket: raw.one_packet,
     persistence: resolvePersistence(raw),
     realservers: resolveDestinations(raw, mark, lookups),
-    start: raw.start,
-    onFail: { action: raw.on_fail?.action ?? getDefaultFailAction(raw), afterMs: raw.on_fail?.after ?? 0 },
-    slowStartMs: raw.slow_start,
-    drain: {
-      timeoutMs: raw.drain.timeout,
-      persistent: raw.drain.persistent,
-      ...(raw.drain.on_timeout === 'continue' ? { onTimeout: 'continue' } : {}),
-    },
-    quorum: {
-      weight: raw.quorum.weight,
-      hysteresis: raw.quorum.hysteresis,
-      up: raw.quorum.up ?? null,
-      down: raw.quorum.down ?? null,
-      onStop: raw.quorum.on_stop,
-    },
+    onFail: { action: raw.on_fail?.action ?? getDefaultFailAction(raw), ...onFail.store(raw.on_fail ?? NO_ON_FAIL) },
     failOpenShare: raw.fail_open?.share ?? (raw.sorry === undefined ? DEFAULT_FAIL_OPEN_SHARE : 1),
     sorry: resolveSorry(raw, lookups.rawTopology),
-    notify: resolveRealserverNotify(raw.notify),
-    onlyWhenMaster: raw.only_when_master,
   };
 }
 
@@ -109,19 +94,14 @@ function resolveFtpPorts({ ftp, mode, listen = [] }: RawService): Pick<ServiceCo
  * - The dh scheduler refuses clients that hash to a realserver with weight 0.
  * - With `drain.persistent: wait`, persistent clients would still be sent to the failed realserver.
  */
-function getDefaultFailAction(service: RawService): ServiceConfig['onFail']['action'] {
-  return service.scheduler?.name === 'dh' || waitsForPersistentClients(service) ? 'remove' : 'quiesce';
-}
-
-function resolveRealserverNotify(raw: RawService['notify']): RealserverNotifyConfig {
-  return { up: raw.up ?? null, down: raw.down ?? null, ...resolveNotifyOptions(raw) };
+function getDefaultFailAction(raw: RawService): ServiceConfig['onFail']['action'] {
+  return raw.scheduler?.name === 'dh' || waitsForPersistentClients(raw) ? 'remove' : 'quiesce';
 }
 
 function resolvePersistence(raw: RawService): ServiceConfig['persistence'] {
-  const { persistence } = raw;
-  if (persistence === undefined) return null;
+  if (raw.persistence === undefined) return null;
   const hostBits = getServiceFamily(raw) === 6 ? 128 : 32;
-  return { timeoutMs: persistence.timeout, netmask: persistence.netmask ?? hostBits };
+  return { ...persistence.store(raw.persistence), netmask: raw.persistence.netmask ?? hostBits };
 }
 
 interface ExpandedEntry {
@@ -162,10 +142,9 @@ function findOverridden(earlier: readonly ExpandedEntry[], entry: RawRealserverE
 
 function listRealserverEntries(raw: RawService, rawTopology: RawTopology): readonly RawRealserverEntry[] {
   if (raw.realservers !== undefined) return raw.realservers;
-  const unset = { port: undefined, weight: undefined, upper_threshold: undefined, lower_threshold: undefined };
   return rawTopology.realservers
     .filter(([, { rip }]) => rip.some((address) => getFamily(address) === getServiceFamily(raw)))
-    .map(([name]) => ({ name, ...unset, checks: [], notify: undefined }));
+    .map(([name]) => withDefaults(realserverEntry.keys, { name }));
 }
 
 export function getServiceFamily({ listen: [first] = [], fwmark }: RawService): Family {
@@ -174,20 +153,14 @@ export function getServiceFamily({ listen: [first] = [], fwmark }: RawService): 
 }
 
 function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): RawRealserverEntry {
-  return {
-    name: before.name,
-    port: after.port ?? before.port,
-    weight: after.weight ?? before.weight,
-    upper_threshold: after.upper_threshold ?? before.upper_threshold,
-    lower_threshold: after.lower_threshold ?? before.lower_threshold,
-    checks: after.checks.length > 0 ? after.checks : before.checks,
-    notify: after.notify ?? before.notify,
-  };
+  return { ...overlay(realserverEntry.keys, before, after), name: before.name };
 }
 
 function resolveDestinations(raw: RawService, mark: number | null, lookups: Lookups): DestinationConfig[] {
   const { rawTopology, realservers } = lookups;
   const markPort = getMarkProbePort(raw, mark);
+  const resolve = (check: RawCheck): CheckConfig => resolveCheck(check, rawTopology.check_defaults);
+  const shared = raw.checks.map(resolve);
   return expandRealserverEntries(raw, lookups).flatMap((entry) => {
     const realserver = realservers.get(entry.name);
     // Prefer the realserver's address in the address family of the service. If there is no such address, a validation
@@ -203,12 +176,10 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
         // packet unchanged.
         port: mark === null ? (entry.port ?? null) : (entry.port ?? 0),
         weight: entry.weight ?? realserver.weight,
-        upperThreshold: entry.upper_threshold ?? 0,
-        lowerThreshold: entry.lower_threshold ?? 0,
-        checks: [...raw.checks, ...entry.checks].map((check) =>
-          withDefaultPort(resolveCheck(check, rawTopology.check_defaults), entry.port === undefined ? markPort : null),
+        ...realserverEntry.store(entry),
+        checks: [...shared, ...entry.checks.map(resolve)].map((check) =>
+          withDefaultPort(check, entry.port === undefined ? markPort : null),
         ),
-        ...(entry.notify !== undefined && { notify: resolveRealserverNotify(entry.notify) }),
       },
     ];
   });
@@ -233,11 +204,8 @@ function resolveSorry(raw: RawService, rawTopology: RawTopology): SorryConfig | 
   if (sorry === 'local') return { kind: 'local' };
   return {
     kind: 'host',
-    address: sorry.address,
-    port: sorry.port ?? null,
+    ...sorryServer.store(sorry),
     mode: sorry.mode ?? raw.mode,
-    quiesce: sorry.quiesce,
-    ...(sorry.keep && { keep: true }),
     checks: sorry.checks.map((check) => resolveCheck(check, rawTopology.check_defaults)),
   };
 }

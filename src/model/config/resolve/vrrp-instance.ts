@@ -2,15 +2,16 @@
  * Builds the VRRP instances and sync groups of the configuration, including their directors, interfaces, source
  * addresses and trackers.
  */
+
 import { type Address, type Family, getFamily, parseAddress } from '../../address.ts';
 import { describeNode, type PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
+import { instance, virtualMac } from '../schema/vrrp-instance.ts';
+import { track } from '../schema/vrrp-track.ts';
 import { suggestName } from '../suggest-name.ts';
 import { getDefaultVirtualInterfaceName } from '../virtual-mac.ts';
-import type { GarpConfig, InstanceConfig, NotifyConfig, SyncGroupConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
+import type { InstanceConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { resolveNotifyOptions } from './run-as.ts';
-import { resolveSecretPath } from './secret-source.ts';
 
 export type RawInstance = RawTopology['vrrp'][number][1];
 
@@ -30,39 +31,17 @@ export function resolveInstances(context: ResolveContext): InstanceConfig[] {
 
 function resolveInstance(name: string, raw: RawInstance, context: ResolveContext): InstanceConfig {
   const family = getInstanceFamily(raw);
-  const { vips = [], authentication } = raw;
+  const { vips = [] } = raw;
   return {
     name,
-    vrid: raw.vrid,
+    ...instance.store(raw),
     version: raw.version ?? (vips.length === 0 ? 2 : 3),
     family,
     vips,
-    extraVips: raw.extra_vips,
-    ...(raw.routes.length > 0 && { routes: raw.routes }),
-    ...(raw.dont_track_primary && { dontTrackPrimary: true }),
-    ...(!raw.answer_lower_priority && { answerLowerPriority: false }),
     speakers: resolveRouters(name, raw, context),
-    foreignPeers: raw.peers,
-    transport: raw.transport,
     multicastGroup: raw.multicast_group ?? (family === 4 ? GROUP_V4 : GROUP_V6),
-    advertIntervalMs: raw.advert_interval,
-    checksum: raw.checksum,
-    authentication:
-      authentication === undefined
-        ? null
-        : {
-            pass: resolveSecretPath(authentication.pass, context.base),
-            ...(authentication.type === 'ah' && { type: 'ah' }),
-          },
-    hmac: raw.hmac === undefined ? null : { key: resolveSecretPath(raw.hmac.key, context.base), mode: raw.hmac.mode },
-    preempt: raw.preempt,
-    preemptDelayMs: raw.preempt_delay,
     virtualMac: resolveVirtualMac(raw, family),
-    garp: resolveGarp(raw),
     track: resolveTrack(name, raw, context.rawTopology),
-    startAfter: { linkUpMs: raw.start_after.link_up, verdicts: raw.start_after.verdicts },
-    notify: resolveNotify(raw.notify),
-    alert: raw.alert,
   };
 }
 
@@ -71,36 +50,11 @@ function getInstanceFamily({ vips: [first] = [] }: RawInstance): Family {
 }
 
 function resolveVirtualMac(raw: RawInstance, family: Family): InstanceConfig['virtualMac'] {
-  const { enabled, name, transmit_from: transmitFrom } = raw.virtual_mac;
+  const { name, transmit_from: transmitFrom } = raw.virtual_mac;
   return {
-    enabled,
+    ...virtualMac.store(raw.virtual_mac),
     transmitFrom: transmitFrom ?? (raw.transport === 'multicast' ? 'virtual' : 'base'),
     ...(name !== undefined && name !== getDefaultVirtualInterfaceName(family, raw.vrid) && { name }),
-  };
-}
-
-function resolveGarp({ garp }: RawInstance): GarpConfig {
-  return {
-    count: garp.count,
-    againAfterMs: garp.again_after,
-    again: garp.again,
-    refreshMs: garp.refresh,
-    refreshCount: garp.refresh_count,
-    lowerPriority: { count: garp.lower_priority.count, afterMs: garp.lower_priority.after },
-    intervalMs: garp.interval,
-  };
-}
-
-export function resolveNotify(raw: RawInstance['notify']): NotifyConfig {
-  return {
-    master: raw.master ?? null,
-    backup: raw.backup ?? null,
-    fault: raw.fault ?? null,
-    stop: raw.stop ?? null,
-    any: raw.any ?? null,
-    ...(raw.lower_priority !== undefined && { lowerPriority: raw.lower_priority }),
-    ...(raw.name !== undefined && { name: raw.name }),
-    ...resolveNotifyOptions(raw),
   };
 }
 
@@ -210,30 +164,19 @@ function checkSources(
 }
 
 /** Gives the instance its own trackers, followed by those of its sync group. */
-function resolveTrack(instance: string, raw: RawInstance, rawTopology: RawTopology): InstanceConfig['track'] {
-  const groupTrack = rawTopology.sync_groups.find(([, { members }]) => members.includes(instance))?.[1].track;
-  const tracks = groupTrack === undefined ? [raw.track] : [raw.track, groupTrack];
+function resolveTrack(name: string, raw: RawInstance, rawTopology: RawTopology): InstanceConfig['track'] {
+  const group = rawTopology.sync_groups.find(([, { members }]) => members.includes(name))?.[1].track;
+  const lists = Object.entries(raw.track).map(([kind, own]) => [
+    kind,
+    [...own, ...(group?.[kind as keyof typeof group] ?? [])],
+  ]);
+  const all: RawInstance['track'] = Object.fromEntries(lists);
   const getScriptWeight = (script: string): number =>
     rawTopology.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
-  const processes = tracks.flatMap((track) => track.processes);
   return {
-    interfaces: tracks.flatMap((track) => track.interfaces).map(({ name, weight = 0 }) => ({ name, weight })),
-    scripts: tracks
-      .flatMap((track) => track.scripts)
-      .map(({ name, weight = getScriptWeight(name) }) => ({ name, weight })),
-    services: tracks.flatMap((track) => track.services).map(({ name, weight = 0 }) => ({ name, weight })),
-    files: tracks.flatMap((track) => track.files),
-    ...(processes.length > 0 && { processes }),
+    interfaces: all.interfaces.map(({ name, weight = 0 }) => ({ name, weight })),
+    scripts: all.scripts.map(({ name, weight = getScriptWeight(name) }) => ({ name, weight })),
+    services: all.services.map(({ name, weight = 0 }) => ({ name, weight })),
+    ...track.store(all),
   };
-}
-
-const NO_NOTIFY: NotifyConfig = { master: null, backup: null, fault: null, stop: null, any: null, user: 'lvs-script' };
-
-export function resolveSyncGroups({ rawTopology }: ResolveContext): SyncGroupConfig[] {
-  return rawTopology.sync_groups.map(([name, { members, notify, alert }]) => ({
-    name,
-    members,
-    notify: notify === undefined ? NO_NOTIFY : resolveNotify(notify),
-    alert,
-  }));
 }

@@ -1,11 +1,14 @@
 /** Schema of the `alerts` section. */
-
-import { defaulted, list, named, optional, record, required, type ValueParser } from '../parser/combinators.ts';
-import { duration, oneOf, scalar, text } from '../parser/scalars.ts';
+import * as z from 'zod/mini';
+import { dictionary, type Infer, literalSecret, matching, timeoutSchema, unchecked } from '../field-schemas.ts';
+import { list, named, type ValueParser, withSchema } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
+import { record } from '../parser/record.ts';
+import { duration, headerName, oneOf, scalar, text } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
 import { createNodeError } from '../parser/yaml-node-tree.ts';
-import { SERVICE_FORMATS } from '../webhook.ts';
-import { isProxyUrl, isWebhookUrl, PROXY_URL_FORMAT } from '../webhook-url.ts';
+import type { SecretSource } from '../secret-source.ts';
+import { isProxyUrl, isWebhookUrl, PROXY_URL_FORMAT, WEBHOOK_URL_FORMAT } from '../webhook-url.ts';
 
 interface HostPort {
   readonly host: string;
@@ -21,35 +24,49 @@ export const mailServer: ValueParser<HostPort> = scalar('a host, or host:port', 
 });
 
 export const heloName = text('a host name', /^[A-Za-z0-9.[\]:-]+$/);
-export const mailbox = text('an email address', /^[^\s@<>]+@[^\s@<>]+$/);
-const headerName = text('a header name', /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/);
+export const mailbox = withSchema(
+  text('an email address', /^[^\s@<>]+@[^\s@<>]+$/),
+  matching((value) => /^[^\s@<>,]+@[^\s@<>,]+$/.test(value), 'a mail address'),
+);
 
-const smtp = record('mail server settings', {
+export const smtp = record('mail server settings', {
   server: required(
     mailServer,
     'The host and port of the mail server. The default port depends on `tls`: 465 for `required`, 587 for `starttls` and 25 for `none`.',
     '"mail.example.com:587"',
   ),
-  from: required(mailbox, 'The sender address of alert emails.', 'lvs@example.com'),
-  to: required(list(mailbox, 1), 'The recipients of alert emails.', '[ops@example.com]'),
-  helo: optional(heloName, "the director's name", 'The host name to send in the SMTP HELO command.', 'lb.example.com'),
+  from: required(mailbox, 'The sender address of alert emails.', 'lvs@example.com').storedAs('from'),
+  to: required(list(mailbox, 1), 'The recipients of alert emails.', '[ops@example.com]').storedAs('to'),
+  helo: optional(
+    heloName,
+    "the director's name",
+    'The host name to send in the SMTP HELO command.',
+    'lb.example.com',
+  ).storedAs('helo'),
   tls: defaulted(
     oneOf('required', 'starttls', 'none'),
     'starttls',
     'How the SMTP connection is encrypted. `required` uses TLS from the start, `starttls` upgrades the connection before sending anything, and `none` uses plain text. With `required` or `starttls`, no mail is sent unless TLS works and the system trusts the certificate.',
     'STARTTLS is the default, because most mail servers offer it for mail submission.',
     'required',
+  ).storedAs('tls'),
+  user: optional(text('a user', /./), 'no authentication', 'The user name for SMTP authentication.', 'lvs').storedAs(
+    'user',
   ),
-  user: optional(text('a user', /./), 'no authentication', 'The user name for SMTP authentication.', 'lvs'),
-  password: optional(secret, 'none', 'The password for SMTP authentication.', '"${cmd:pass show lvs/smtp}"'),
+  password: optional(secret, 'none', 'The password for SMTP authentication.', '"${cmd:pass show lvs/smtp}"').storedAs(
+    'password',
+  ),
   timeout: defaulted(
     duration({ min: '1s', max: '10m' }),
     '30s',
     'The time limit for sending one email.',
     'The default time limit is long, because some mail servers delay their greeting on purpose.',
     '10s',
-  ),
+  ).storedAs('timeoutMs', { schema: timeoutSchema }),
 });
+
+/** The services whose request body the agent can write. Without a format, the body is the alert itself. */
+const SERVICE_FORMATS = ['slack', 'mattermost', 'teams', 'dingtalk', 'pagerduty'] as const;
 
 const URL_KEYS = [
   ['url', isWebhookUrl, 'invalid URL', 'a URL such as https://alerts.example.com/hook'],
@@ -72,7 +89,7 @@ function withCheckedUrls<T>(parser: ValueParser<T>): ValueParser<T> {
   };
 }
 
-const webhook = record('{ url, format, headers, proxy }', {
+export const webhook = record('{ url, format, headers, proxy }', {
   url: required(
     secret,
     'The http or https URL that receives the alerts as JSON POST requests. The URL is a secret: its path and query are never printed. For PagerDuty, use https://events.pagerduty.com/v2/enqueue. Redirects are not followed.',
@@ -84,31 +101,31 @@ const webhook = record('{ url, format, headers, proxy }', {
     'The format of the request body. With `json`, the body has these fields: { schema: 1, id, at, cluster, director, kind, name, service, from, to, cause, late, message }. `slack` and `mattermost` are for incoming webhooks, `teams` for the Workflows app, `dingtalk` for a custom bot, and `pagerduty` for the Events API v2.',
     'The default body has every field of the alert, for programs that process alerts.',
     'slack',
-  ),
+  ).storedIfSet('format'),
   routing_key: optional(
     secret,
     'none',
     'The integration key of the PagerDuty service. It is required with `format: pagerduty`.',
     '"${env:PAGERDUTY_KEY}"',
-  ),
+  ).storedIfSet('routingKey'),
   signing_secret: optional(
     secret,
     'requests are not signed',
     'With `format: dingtalk`, the secret of a bot that requires signed requests. It starts with SEC.',
     '"${env:DINGTALK_SECRET}"',
-  ),
+  ).storedIfSet('signingSecret'),
   keyword: optional(
     text('a keyword of at most 100 characters, on one line', /^[^\r\n]{1,100}$/),
     'none',
     'With `format: dingtalk`, one of the custom keywords of the bot. Every message starts with it.',
     'LVS',
-  ),
+  ).storedIfSet('keyword'),
   proxy: optional(
-    secret,
+    withSchema(secret, literalSecret(matching(isProxyUrl, PROXY_URL_FORMAT))),
     'a direct connection',
     'The URL of the HTTP proxy through which the directors reach the webhook, such as http://user:password@proxy.example.com:3128. The URL is a secret.',
     '"http://proxy.example.com:3128"',
-  ),
+  ).storedIfSet('proxy'),
   headers: defaulted(
     named(headerName, secret),
     '{}',
@@ -132,3 +149,18 @@ export const alerts = record('{ smtp, webhook }', {
     '{ url: "https://alerts.example.com/hook" }',
   ),
 });
+
+/**
+ * Accepts a valid HTTP header value, which must not contain line breaks or control characters (RFC 9110 section 5.5).
+ */
+const headerValue = matching((value) => /^[\t\u0020-\u007e\u0080-\u00ff]*$/.test(value), 'a valid HTTP header value');
+
+export const webhookSchema = z.object({
+  /** A secret, but a plain string, because agents of every release read it. It is empty while `urlReference` is set. */
+  url: matching(isWebhookUrl, WEBHOOK_URL_FORMAT),
+  /** Where the URL comes from, until lvsctl has resolved the secrets. The agent never receives this field. */
+  urlReference: z.optional(unchecked<SecretSource>()),
+  headers: dictionary(literalSecret(headerValue)),
+  ...webhook.shape,
+});
+export type WebhookConfig = Infer<typeof webhookSchema>;

@@ -1,7 +1,11 @@
 /** Schema of `bgp`: VIPs that all directors announce at the same time. */
 
-import { alternatives, defaulted, list, mapped, named, optional, record, required } from '../parser/combinators.ts';
+import * as z from 'zod/mini';
+import { type Infer, nameSchema, integer as storedInteger, unchecked } from '../field-schemas.ts';
+import { alternatives, list, mapped, named, withSchema } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
 import { hostAddress, interfaceName } from '../parser/network-values.ts';
+import { asStored, record, type Stored } from '../parser/record.ts';
 import { absolutePath, duration, flag, integer, name, oneOf, onlyFalse, scalar, text } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
 
@@ -20,55 +24,60 @@ const community = scalar<string>(
   },
 );
 
-const BFD = 'false, or { interval, multiplier }';
-const bfd = alternatives<{ readonly interval: number; readonly multiplier: number } | null>(BFD, {
-  scalar: mapped(onlyFalse(BFD), () => null),
-  map: record('{ interval, multiplier }', {
-    interval: defaulted(
-      duration({ min: '10ms', max: '10s' }),
-      '300ms',
-      'The time between two BFD packets. The router can ask for a longer time.',
-      'Most routers accept 300ms, and a short pause of a busy director does not end the session.',
-      '100ms',
-    ),
-    multiplier: defaulted(
-      integer(2, 255),
-      '3',
-      'The number of lost BFD packets after which the router stops using a director.',
-      'With 3, one or two lost packets move no traffic.',
-      '5',
-    ),
-  }),
+const bfdTimers = record('{ interval, multiplier }', {
+  interval: defaulted(
+    duration({ min: '10ms', max: '10s' }),
+    '300ms',
+    'The time between two BFD packets. The router can ask for a longer time.',
+    'Most routers accept 300ms, and a short pause of a busy director does not end the session.',
+    '100ms',
+  ).storedAs('intervalMs'),
+  multiplier: defaulted(
+    integer(2, 255),
+    '3',
+    'The number of lost BFD packets after which the router stops using a director.',
+    'With 3, one or two lost packets move no traffic.',
+    '5',
+  ).storedAs('multiplier', { schema: storedInteger(1, 255) }),
 });
 
-const peer = record('a BGP peer', {
+const BFD = 'false, or { interval, multiplier }';
+const bfd = alternatives<Stored<typeof bfdTimers.shape> | null>(BFD, {
+  scalar: mapped(onlyFalse(BFD), () => null),
+  map: asStored(bfdTimers),
+});
+
+export const peer = record('a BGP peer', {
   address: required(
     hostAddress,
     'The address of the router, in a network of the directors. The session carries the VIPs of the same address family.',
     '192.0.2.1',
-  ),
-  asn: required(asn, 'The AS number of the router.', '64512'),
+  ).storedAs('address'),
+  asn: required(asn, 'The AS number of the router.', '64512').storedAs('asn'),
   bfd: defaulted(
     bfd,
     '{}',
     'The BFD settings of the session, or `false`. The router must use BFD too.',
     'BFD is on by default, because without it the router sends traffic to a dead director until `hold_time` ends.',
     '{ interval: 100ms }',
-  ),
+  ).storedAs('bfd', { schema: z.nullable(z.object(bfdTimers.shape)) }),
   hold_time: defaulted(
     duration({ min: '3s', max: '1h', step: '1s' }),
     '9s',
     'How long the session lasts without a BGP message.',
     'The default is short, because it limits the outage after a crash if BFD does not work.',
     '30s',
+  ).storedAs('holdTimeMs'),
+  password: optional(secret, 'none', 'The TCP MD5 password of the session.', '"${env:BGP_PASSWORD}"').storedAs(
+    'password',
+    { schema: unchecked() },
   ),
-  password: optional(secret, 'none', 'The TCP MD5 password of the session.', '"${env:BGP_PASSWORD}"'),
   interface: optional(
     interfaceName,
     "the first interface with a `dip` of the router's address family",
     'The interface whose `dip` is the source address of the session.',
     'eth1',
-  ),
+  ).storedAs('interface'),
   directors: optional(list(name, 1), 'all directors', 'The directors that have a session with this router.', '[lb1]'),
 });
 
@@ -79,14 +88,14 @@ const startAfter = record('start conditions', {
     'How long the link to a router must be up before the director announces.',
     'A switch port does not forward traffic immediately after its link comes up.',
     '10s',
-  ),
+  ).storedAs('linkUpMs'),
   verdicts: defaulted(
     flag,
     'true',
     'Whether a starting director waits up to 10s for the first result of every health check before it announces.',
     'A director should not get traffic before it knows which realservers are healthy.',
     'true',
-  ),
+  ).storedAs('verdicts'),
 });
 
 const track = record('tracking settings', {
@@ -96,11 +105,13 @@ const track = record('tracking settings', {
     'A director withdraws the VIPs while one of these files exists on it, even if it is the last director.',
     'There is no standard path for such a file.',
     '[/run/lvs-hold]',
-  ),
+  ).storedAs('files'),
 });
 
-const announcement = record('an announcement', {
-  vips: required(list(hostAddress, 1), 'The VIPs. Each is announced as a host route.', '[198.51.100.100]'),
+export const announcement = record('an announcement', {
+  vips: required(list(hostAddress, 1), 'The VIPs. Each is announced as a host route.', '[198.51.100.100]').storedAs(
+    'vips',
+  ),
   directors: optional(list(name, 1), 'all directors', 'The directors that announce the VIPs.', '[lb1, lb2]'),
   standby: defaulted(
     list(name),
@@ -108,21 +119,21 @@ const announcement = record('an announcement', {
     'The directors that announce with a worse MED. They get traffic only when no other director announces, and need not be in `directors`.',
     'By default all directors share the traffic.',
     '[lb2]',
-  ),
+  ).storedAs('standby'),
   min_directors: defaulted(
     integer(1, 1_000),
     '1',
     'The number of directors that the traffic needs. With fewer, `status` warns. `withdraw`, `maintain` and `apply` take out no director if fewer would remain.',
     'One director is enough to keep the VIPs reachable.',
     '2',
-  ),
+  ).storedAs('minDirectors'),
   lease: defaulted(
     duration({ min: '3s', max: '1h', step: '1s' }),
     '10s',
     'How long the announcement outlives a dead or hung agent.',
     'The default is longer than a restart of the agent, so that a restart moves no traffic.',
     '30s',
-  ),
+  ).storedAs('leaseMs', { schema: storedInteger(1_000, 3_600_000) }),
   last_resort: optional(
     flag,
     'true with `daemon: bird`',
@@ -135,28 +146,28 @@ const announcement = record('an announcement', {
     'What the directors do when a service on these VIPs has lost its quorum or is in fail-open. Use `withdraw` for anycast.',
     'A withdrawal by all directors helps only if another site announces the same VIPs.',
     'withdraw',
-  ),
+  ).storedAs('onQuorumLoss'),
   communities: defaulted(
-    list(community),
+    list(withSchema(community, z.string())),
     '[]',
     'The BGP communities of the routes.',
     'Communities have a meaning only in the policy of your routers.',
     '["64512:100"]',
-  ),
+  ).storedAs('communities'),
   start_after: defaulted(
-    startAfter,
+    asStored(startAfter),
     '{}',
     'Conditions that a starting director must meet before it announces.',
     'This section is optional, because each of its keys has its own default.',
     '{ link_up: 10s }',
-  ),
+  ).storedAs('startAfter'),
   track: defaulted(
-    track,
+    asStored(track),
     '{}',
     'Conditions under which a director withdraws the VIPs.',
     'By default only a fault of the director withdraws them.',
     '{ files: [/run/lvs-hold] }',
-  ),
+  ).storedAs('track'),
 });
 
 export const bgp = record('BGP settings', {
@@ -166,8 +177,8 @@ export const bgp = record('BGP settings', {
     "With `bird`, lvsctl configures the distribution's BIRD 2. With `external`, your own routing daemon exports the addresses of the interface lvs0; `lvsctl export bird` and `lvsctl export frr` print its lines.",
     'With its own BIRD configuration, lvsctl can verify the sessions and the routes.',
     'bird',
-  ),
-  asn: optional(asn, 'none; required with `daemon: bird`', 'The AS number of all directors.', '64513'),
+  ).storedAs('daemon'),
+  asn: optional(asn, 'none; required with `daemon: bird`', 'The AS number of all directors.', '64513').storedAs('asn'),
   peers: defaulted(
     named(peerName, peer),
     '{}',
@@ -182,3 +193,25 @@ export const bgp = record('BGP settings', {
     [],
   ),
 });
+
+const names = z.array(nameSchema);
+
+const peerSchema = z.object({ name: nameSchema, ...peer.shape, directors: names });
+export type BgpPeerConfig = Infer<typeof peerSchema>;
+
+const announcementSchema = z.object({
+  name: nameSchema,
+  ...announcement.shape,
+  /** Includes the directors in `standby`. */
+  directors: names,
+  lastResort: z.boolean(),
+});
+/** VIPs that the directors announce and withdraw together. */
+export type AnnouncementConfig = Infer<typeof announcementSchema>;
+
+export const bgpSchema = z.object({
+  ...bgp.shape,
+  peers: z.array(peerSchema),
+  announcements: z.array(announcementSchema),
+});
+export type BgpConfig = Infer<typeof bgpSchema>;

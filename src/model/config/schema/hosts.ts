@@ -1,21 +1,13 @@
 /** Schema of the topology sections `ssh`, `directors`, `realservers` and `groups`. */
 
 import { type Address, parseAddress } from '../../address.ts';
-import {
-  alternatives,
-  defaulted,
-  list,
-  named,
-  oneOrMore,
-  optional,
-  type Parsed,
-  record,
-  required,
-} from '../parser/combinators.ts';
+import { alternatives, list, named, oneOrMore, type Parsed } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
 import { address, hostAddress, interfaceName, port, sourceAddress } from '../parser/network-values.ts';
+import { record } from '../parser/record.ts';
 import { flag, integer, name, oneOf, onlyFalse, scalar, text, textOrNumber } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
-import { vip } from '../parser/vip.ts';
+import { vip } from './vip.ts';
 
 const sshWord = text('text without spaces', /^[^\s-]\S*$/);
 
@@ -98,7 +90,7 @@ export const director = record('a director', {
     'Static VIPs: virtual IP addresses that are always configured on this director and do not fail over with VRRP.',
     'There are no static VIPs by default. With two or more directors, a VIP normally belongs to a VRRP instance so that it can fail over.',
     '[192.0.2.109]',
-  ),
+  ).storedAs('vips'),
   ssh: sshField,
   sysctl: sysctlField,
 });
@@ -142,14 +134,14 @@ export const realserver = record('a realserver', {
     oneOrMore(hostAddress),
     "The realserver's own IP address (RIP), to which the directors forward traffic. You can list one IPv4 and one IPv6 address. Each service then uses the address that has the same family as the VIPs of the service.",
     '[192.0.2.21, "2001:db8::21"]',
-  ),
+  ).storedAs('rips'),
   weight: defaulted(
     integer(0, 65535),
     '1',
     "The realserver's scheduling weight. A service can set a different weight for this realserver. A realserver with weight 0 gets no new connections.",
     'By default all realservers have the same weight, so they get equal shares of the traffic.',
     '4',
-  ),
+  ).storedAs('weight'),
   gateway: optional(
     gateway,
     'none; a realserver of a NAT service must set this key, unless the service sets `source_nat`',
@@ -162,7 +154,7 @@ export const realserver = record('a realserver', {
     "Whether the directors translate the source address of the connections that this realserver opens through them. With `true`, the new source is the director's address on the outgoing interface. You can also give a VIP. These connections do not survive a failover.",
     'Masquerading is off by default, because it gives the realserver access to other networks.',
     'true',
-  ),
+  ).storedIfSet('masquerade'),
   managed: defaulted(
     flag,
     'true',

@@ -1,6 +1,7 @@
 /** Schema of the top-level keys that only structure the files of a topology. They are gone before it is parsed. */
 
-import { defaulted, list } from '../parser/combinators.ts';
+import { list } from '../parser/combinators.ts';
+import { defaulted } from '../parser/keys.ts';
 import { text } from '../parser/scalars.ts';
 
 /** Top-level keys that hold YAML anchors, as in Docker Compose. */

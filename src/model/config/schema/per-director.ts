@@ -1,6 +1,8 @@
 /** Schema of `per_director`, which gives one director other values for some keys of an entry. */
 
-import { defaulted, type Field, named, optional, record, type ValueParser } from '../parser/combinators.ts';
+import { type Field, named, type ValueParser } from '../parser/combinators.ts';
+import { defaulted, optional } from '../parser/keys.ts';
+import { type Keys, type RecordParser, record } from '../parser/record.ts';
 import { name } from '../parser/scalars.ts';
 import type { Raw } from '../parser/yaml-node-tree.ts';
 
@@ -13,43 +15,23 @@ export type RawPerDirector = readonly (readonly [
 /** Accepts any value. `loadTopology` parses the value later, in the place of the value that it replaces. */
 const replacement: ValueParser<Raw> = { expected: 'a value', json: {}, children: [], parse: (raw) => raw };
 
-/** The keys of each section's entries that may differ between the directors. */
-export const PER_DIRECTOR_KEYS: Readonly<Record<PerDirectorSection, readonly string[]>> = {
-  scripts: ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'user', 'group', 'unconfined', 'start'],
-  vrrp: [
-    'interface',
-    'vips',
-    'extra_vips',
-    'routes',
-    'dont_track_primary',
-    'garp',
-    'answer_lower_priority',
-    'preempt',
-    'preempt_delay',
-    'track',
-    'start_after',
-    'notify',
-    'alert',
-  ],
-  sync_groups: ['track', 'notify', 'alert'],
-  services: [
-    'scheduler',
-    'persistence',
-    'realservers',
-    'checks',
-    'start',
-    'on_fail',
-    'quorum',
-    'fail_open',
-    'sorry',
-    'notify',
-  ],
-};
+/**
+ * Creates the parser of an entry that also has the key `per_director`.
+ * @param differing - the keys that can have other values there
+ */
+export function perDirectorRecord<K extends Keys>(
+  expected: string,
+  example: string,
+  keys: K,
+  differing = Object.keys(keys).filter((key) => keys[key]?.isPerDirector),
+): RecordParser<K & { readonly per_director: PerDirectorField }> {
+  const field: PerDirectorField = { ...declarePerDirector(differing, example), differing };
+  return record<K & { readonly per_director: PerDirectorField }>(expected, { ...keys, per_director: field });
+}
 
-export type PerDirectorSection = 'scripts' | 'vrrp' | 'sync_groups' | 'services';
+type PerDirectorField = Field<RawPerDirector> & { readonly differing: readonly string[] };
 
-export function perDirectorField(section: PerDirectorSection, example: string): Field<RawPerDirector> {
-  const keys = PER_DIRECTOR_KEYS[section];
+function declarePerDirector(keys: readonly string[], example: string): Field<RawPerDirector> {
   const field = optional(replacement, 'the value for all directors', 'The value for this director.', '');
   const values = record('the keys that differ on this director', Object.fromEntries(keys.map((key) => [key, field])));
   return defaulted(

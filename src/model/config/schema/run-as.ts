@@ -1,11 +1,14 @@
 /** Schema of the keys that set the account and the privileges of a command. */
 
-import { defaulted, optional } from '../parser/combinators.ts';
+import { nameSchema } from '../field-schemas.ts';
+import { withSchema } from '../parser/combinators.ts';
+import { defaulted, optional } from '../parser/keys.ts';
+import { derivePlainKeys, type Stored } from '../parser/record.ts';
 import { flag, text } from '../parser/scalars.ts';
 
 const ACCOUNT_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/;
 
-export const userName = text('a user name', ACCOUNT_NAME);
+export const userName = withSchema(text('a user name', ACCOUNT_NAME), nameSchema);
 
 export const runAsFields = {
   user: defaulted(
@@ -14,18 +17,29 @@ export const runAsFields = {
     'The user that runs the command. A command may run as root only if no other user can modify the program or its parent folders.',
     'The default is an unprivileged user, because most commands need no privileges. `lvsctl apply` creates this user.',
     'lvs-script',
-  ),
+  ).storedAs('user'),
   group: optional(
-    text('a group name', ACCOUNT_NAME),
+    withSchema(text('a group name', ACCOUNT_NAME), nameSchema),
     'the primary group of `user`',
     'The group that runs the command.',
     'nogroup',
-  ),
+  ).storedIfSet('group'),
   unconfined: defaulted(
     flag,
     'false',
     "Runs the command outside the agent's sandbox, with all rights of its user. The command can then write under /etc, use sudo, and start programs that keep running after it exits.",
     'The sandbox is the default, because it limits the damage that a faulty command can do.',
     'true',
-  ),
+  ).storedIfSet('unconfined'),
 };
+
+const runAs = derivePlainKeys(runAsFields);
+export type RunAs = Stored<typeof runAs.shape>;
+
+/** Returns only the account and the privileges from the settings of a command. */
+export function pickRunAs({ user, group, unconfined }: RunAs): RunAs {
+  return { user, ...(group !== undefined && { group }), ...(unconfined && { unconfined }) };
+}
+
+/** The socket of the service that runs unconfined commands for the agent. */
+export const UNCONFINED_SOCKET = '/run/lvs-agent/unconfined.sock';

@@ -1,23 +1,33 @@
-/** Schema of `scheduler`, `fwmark` and `persistence` of a service. */
-
-import { alternatives, defaulted, list, mapped, optional, record, required } from '../parser/combinators.ts';
-import { netmask } from '../parser/network-values.ts';
+/** Schema of `scheduler`, `fwmark`, `persistence` and `ftp` of a service. */
+import { timeoutSchema } from '../field-schemas.ts';
+import { alternatives, list, strictList } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
+import { netmask, port } from '../parser/network-values.ts';
+import { record, withShortForm } from '../parser/record.ts';
 import { duration, flag, oneOf, scalar } from '../parser/scalars.ts';
-import { buildIntegerSchema, buildKeywordSchema, readInteger, readKeyword } from '../parser/spellings.ts';
+import { buildIntegerSchema, buildKeywordSchema, readBoolean, readInteger, readKeyword } from '../parser/spellings.ts';
 
-const SCHEDULERS = ['rr', 'wrr', 'lc', 'wlc', 'lblc', 'lblcr', 'sh', 'dh', 'sed', 'nq', 'mh', 'fo', 'ovf'] as const;
-const schedulerName = oneOf(...SCHEDULERS);
+export const SCHEDULERS = [
+  'rr',
+  'wrr',
+  'lc',
+  'wlc',
+  'lblc',
+  'lblcr',
+  'sh',
+  'dh',
+  'sed',
+  'nq',
+  'mh',
+  'fo',
+  'ovf',
+] as const;
+export type SchedulerName = (typeof SCHEDULERS)[number];
 
-interface RawScheduler {
-  readonly name: (typeof SCHEDULERS)[number];
-  readonly flags: readonly 'port'[];
-  readonly fallback: boolean | undefined;
-}
-
-export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or { name, flags, fallback }', {
-  scalar: mapped(schedulerName, (item): RawScheduler => ({ name: item, flags: [], fallback: undefined })),
-  map: record('{ name, flags, fallback }', {
-    name: required(schedulerName, 'The name of the IPVS scheduler.', 'mh'),
+export const scheduler = withShortForm(
+  'a scheduler such as wlc, or { name, flags, fallback }',
+  record('{ name, flags, fallback }', {
+    name: required(oneOf(...SCHEDULERS), 'The name of the IPVS scheduler.', 'mh'),
     flags: defaulted(
       list(oneOf('port')),
       '[]',
@@ -33,7 +43,7 @@ export const scheduler = alternatives<RawScheduler>('a scheduler such as wlc, or
       'Fallback is enabled by default, because without it IPVS refuses the clients whose hash selects a drained realserver.',
     ),
   }),
-});
+);
 
 const mark = scalar<number | 'auto'>(
   'a firewall mark from 1 to 4294967295, or auto',
@@ -41,15 +51,9 @@ const mark = scalar<number | 'auto'>(
   (raw) => readKeyword(raw, ['auto']) ?? readInteger(raw, 1, 0xffffffff),
 );
 
-interface RawFwmark {
-  readonly mark: number | 'auto';
-  readonly external: boolean;
-  readonly family: 'ipv4' | 'ipv6' | undefined;
-}
-
-export const fwmark = alternatives<RawFwmark>('a firewall mark, auto, or { mark, external, family }', {
-  scalar: mapped(mark, (value): RawFwmark => ({ mark: value, external: false, family: undefined })),
-  map: record('{ mark, external, family }', {
+export const fwmark = withShortForm(
+  'a firewall mark, auto, or { mark, external, family }',
+  record('{ mark, external, family }', {
     mark: required(mark, 'The firewall mark that selects the packets of the service.', '5'),
     external: defaulted(
       flag,
@@ -65,7 +69,7 @@ export const fwmark = alternatives<RawFwmark>('a firewall mark, auto, or { mark,
       'ipv6',
     ),
   }),
-});
+);
 
 /**
  * Parses the persistence timeout. It must be a whole number of seconds, because the kernel stores the timeout in
@@ -73,21 +77,16 @@ export const fwmark = alternatives<RawFwmark>('a firewall mark, auto, or { mark,
  */
 const persistenceTime = duration({ min: '1s', max: '31d', step: '1s' });
 
-interface RawPersistence {
-  readonly timeout: number;
-  readonly netmask: number | undefined;
-}
-
-export const persistence = alternatives<RawPersistence>('a duration, or { timeout, netmask }', {
-  scalar: mapped(persistenceTime, (timeout): RawPersistence => ({ timeout, netmask: undefined })),
-  map: record('{ timeout, netmask }', {
+export const persistence = withShortForm(
+  'a duration, or { timeout, netmask }',
+  record('{ timeout, netmask }', {
     timeout: defaulted(
       persistenceTime,
       '5m',
       "How long a client stays assigned to the same realserver after the client's last connection.",
       'The default is 5m, because most users send their next request within that time and so stay on the same realserver.',
       '6m',
-    ),
+    ).storedAs('timeoutMs', { schema: timeoutSchema }),
     netmask: optional(
       netmask,
       'none, so each client address is assigned to a realserver separately',
@@ -96,4 +95,16 @@ export const persistence = alternatives<RawPersistence>('a duration, or { timeou
       'There is no netmask by default. You need one only if a client connects through several proxies, and so from several addresses.',
     ),
   }),
+);
+
+const FTP = 'true, false, a port or a list of ports';
+
+export const ftp = alternatives<boolean | readonly number[]>(FTP, {
+  scalar: scalar<boolean | readonly number[]>(FTP, { anyOf: [flag.json, port.json] }, (raw) => {
+    const isEnabled = readBoolean(raw);
+    if (isEnabled !== undefined) return isEnabled;
+    const single = port.parse(raw, []);
+    return single === undefined ? undefined : [single];
+  }),
+  list: strictList(port, 1),
 });

@@ -1,15 +1,18 @@
 /** The root of the topology schema. Validation, defaults, `lvsctl explain` and the JSON Schema all derive from it. */
 
-import { defaulted, list, named, optional, type Parsed, record, required } from '../parser/combinators.ts';
+import * as z from 'zod/mini';
+import { checkDefaults } from '../checks/shared-keys.ts';
+import { unchecked } from '../field-schemas.ts';
+import { list, named, type Parsed } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
 import { hostAddress } from '../parser/network-values.ts';
+import { asStored, record } from '../parser/record.ts';
 import { name, oneOf, text } from '../parser/scalars.ts';
 import { alerts } from './alerts.ts';
 import { bgp } from './bgp.ts';
-import { checkDefaults } from './check-timing-and-target.ts';
-import { dns, ipvs, sync } from './cluster-settings.ts';
+import { dns, ipvs, metrics, sync } from './cluster-settings.ts';
 import { director, groups, realserver, sshDefaults } from './hosts.ts';
 import { EXTENSION_KEY, includeField } from './include.ts';
-import { metrics } from './metrics.ts';
 import { script } from './track-script.ts';
 import { service } from './virtual-service.ts';
 import { instance, syncGroup } from './vrrp-instance.ts';
@@ -22,7 +25,7 @@ export const topology = record(
       'The name of the cluster. The name appears in logs, in the cluster lock, and in the files that lvsctl writes on the hosts.',
       'shop',
       '',
-    ),
+    ).storedAs('cluster', { schema: z.string() }),
     include: includeField,
     ssh: sshDefaults,
     inventory: optional(
@@ -37,7 +40,7 @@ export const topology = record(
       "What lvsctl does with the hosts' firewalls. With `manage`, lvsctl opens the required ports. With `check`, it only reports required ports that are blocked. With `ignore`, it does not look at the firewalls.",
       'Firewall rules are a security decision, so lvsctl changes them only if you set `firewall: manage`.',
       'manage',
-    ),
+    ).storedAs('firewall', { schema: unchecked() }),
     directors: required(
       named(name, director, 1),
       'The load balancers: the hosts that hold the VIPs and run IPVS.',
@@ -84,7 +87,7 @@ export const topology = record(
       'VIPs that another program or device brings to the directors, such as Pacemaker or a cloud API. Services can listen on these addresses. lvsctl never adds them to a director or removes them.',
       'The list is empty by default, so that a mistyped address in `listen` is an error.',
       '[192.0.2.120]',
-    ),
+    ).storedIfSet('externalVips'),
     sync_groups: defaulted(
       named(name, syncGroup),
       '{}',
@@ -114,12 +117,12 @@ export const topology = record(
       '{ webhook: { url: "https://alerts.example.com/hook" } }',
     ),
     metrics: defaulted(
-      metrics,
+      asStored(metrics),
       '{}',
       'Settings that make each agent publish its Prometheus metrics on a TCP port or in a file. `lvsctl metrics` works without these settings.',
       'The agent opens a metrics port only if you set `metrics.port`.',
       '{ textfile: /var/lib/prometheus/node-exporter/lvs.prom }',
-    ),
+    ).storedAs('metrics', { isAddedLater: true }),
     check_defaults: defaulted(
       checkDefaults,
       '{}',
@@ -146,3 +149,12 @@ export const topology = record(
 );
 
 export type RawTopology = Parsed<typeof topology>;
+
+/** The keys of each section's entries that may differ between the directors. */
+export const PER_DIRECTOR_KEYS = {
+  scripts: script.keys.per_director.differing,
+  vrrp: instance.keys.per_director.differing,
+  sync_groups: syncGroup.keys.per_director.differing,
+  services: service.keys.per_director.differing,
+};
+export type PerDirectorSection = keyof typeof PER_DIRECTOR_KEYS;

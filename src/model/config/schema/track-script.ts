@@ -1,30 +1,34 @@
 /** Schema of the topology section `scripts`, which defines the scripts that VRRP instances can track. */
 
-import { defaulted, optional, record, required } from '../parser/combinators.ts';
+import { intervalSchema, integer as storedInteger, timeoutSchema, unchecked } from '../field-schemas.ts';
+import { withSchema } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
+import { withLogic } from '../parser/record.ts';
 import { duration, flag, integer, oneOf } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
-import { perDirectorField } from './per-director.ts';
+import { perDirectorRecord } from './per-director.ts';
 import { runAsFields } from './run-as.ts';
 
 /**
  * Parses the weight of a VRRP tracker. The range is the same as in keepalived, and is large enough to move a priority
  * to any value from 1 to 254.
  */
-export const trackerWeight = integer(-253, 253);
+export const trackerWeight = withSchema(integer(-253, 253), storedInteger(-254, 254));
+const runs = withSchema(integer(1, 100), storedInteger(1, 1_000));
 
-export const script = record('a script', {
+const keys = {
   run: required(
     argv,
     'The command that the script runs: a list of a program and its arguments, or a string that Bash runs. Exit code 0 means that the script is up. The agent refuses to run the command as root if other users can modify the program.',
     '[/usr/bin/pgrep, nginx]',
-  ),
+  ).storedAs('run'),
   interval: defaulted(
     duration({ min: '100ms', max: '1h' }),
     '1s',
     'The time between two runs of the script.',
     'By default the script runs every second, so that a failure causes a failover within seconds.',
     '2s',
-  ),
+  ).storedAs('intervalMs', { schema: intervalSchema }),
   timeout: optional(
     duration({ min: '10ms', max: '1h' }),
     'the value of `interval`',
@@ -38,28 +42,28 @@ export const script = record('a script', {
     "How the script affects the VRRP instances that track it. If the weight is 0, an instance goes to FAULT while the script is down. A positive weight raises the instance's priority while the script is up. A negative weight lowers the priority while the script is down.",
     'The default weight 0 puts the instance into FAULT, because a director whose script fails should give up the VIPs regardless of its priority.',
     '-20',
-  ),
+  ).storedAs('weight', { schema: unchecked() }),
   reverse: defaulted(
     flag,
     'false',
     'Whether to invert the result of the script. If this key is true, exit code 0 means that the script is down.',
     'The result is not inverted by default, because exit code 0 normally means success.',
     'false',
-  ),
+  ).storedAs('reverse'),
   rise: defaulted(
-    integer(1, 100),
+    runs,
     '1',
     'How many runs in a row must succeed before a failed script counts as up again.',
     'By default one successful run is enough. Marking a script up too early does little harm, because a recovered director takes the MASTER role back only if `preempt` is enabled.',
     '2',
-  ),
+  ).storedAs('rise'),
   fall: defaulted(
-    integer(1, 100),
+    runs,
     '2',
     'How many runs in a row must fail before the script counts as down.',
     'By default two runs must fail, because one slow run on a busy host should not cause a failover.',
     '3',
-  ),
+  ).storedAs('fall'),
   ...runAsFields,
   start: defaulted(
     oneOf('up', 'down', 'unknown'),
@@ -67,6 +71,11 @@ export const script = record('a script', {
     "The state of the script until its first results are known. After an agent restart this key does not apply, because the agent remembers the script's previous state.",
     "The default is `unknown`, so that a VRRP instance waits briefly for the script's result before the instance can become MASTER.",
     'down',
-  ),
-  per_director: perDirectorField('scripts', '{ lb2: { run: [ping, -c1, 192.0.2.11] } }'),
-});
+  ).storedAs('start'),
+};
+
+const fields = perDirectorRecord('a script', '{ lb2: { run: [ping, -c1, 192.0.2.11] } }', keys, Object.keys(keys));
+
+export const script = withLogic(fields, { timeoutMs: timeoutSchema }, (raw) => ({
+  timeoutMs: raw.timeout ?? raw.interval,
+}));

@@ -1,4 +1,6 @@
 /** Schema of a route of a VRRP instance (`vrrp.*.routes`). */
+
+import * as z from 'zod/mini';
 import {
   type Address,
   addressFromBytes,
@@ -7,10 +9,11 @@ import {
   getHostPrefix,
   parseAddress,
 } from '../../address.ts';
-import type { RouteConfig } from '../../route.ts';
-import { MAIN_TABLE } from '../../route.ts';
-import { defaulted, mapped, optional, record, required, type ValueParser } from '../parser/combinators.ts';
+import { formatRouteDestination, MAIN_TABLE, type RouteConfig } from '../../route.ts';
+import { addressSchema, integer as storedInteger } from '../field-schemas.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
 import { address, interfaceName } from '../parser/network-values.ts';
+import { asStored, record, withLogic } from '../parser/record.ts';
 import { flag, integer, oneOf, scalar } from '../parser/scalars.ts';
 
 type Network = Pick<RouteConfig, 'destination' | 'prefixLength'>;
@@ -52,19 +55,19 @@ const fields = record('a route such as { destination: 198.51.100.0/24, via: 192.
     'none; the destination is on the link of `interface`',
     'The gateway of the route.',
     '192.0.2.1',
-  ),
+  ).storedIfSet('via'),
   interface: optional(
     interfaceName,
     'the interface that leads to `via`',
     'The outgoing interface of the route. The instance goes to FAULT while this interface is down, unless `no_track` is set.',
     'eth0',
-  ),
+  ).storedIfSet('interface'),
   source: optional(
     address,
     'chosen by the kernel',
     'The source address of the packets that the director itself sends on the route. It must be a VIP or an address of the director.',
     '192.0.2.100',
-  ),
+  ).storedIfSet('source'),
   metric: optional(
     integer(0, 0xffff_ffff),
     '0 for IPv4 and 1024 for IPv6',
@@ -78,21 +81,21 @@ const fields = record('a route such as { destination: 198.51.100.0/24, via: 192.
     'The scope of the route, as in `ip route add … scope` (IPv4 only).',
     'The default scope is `global`, as in keepalived. A route needs the scope `link` if it leads to the gateway of another route.',
     'link',
-  ),
+  ).storedIfSet('scope'),
   blackhole: defaulted(
     flag,
     'false',
     'Whether the route discards the packets for its destination.',
     'By default a route forwards packets.',
     'true',
-  ),
+  ).storedIfSet('blackhole'),
   onlink: defaulted(
     flag,
     'false',
     'Whether `via` counts as a neighbour on `interface`, although it is in none of the networks of that interface.',
     'By default the kernel requires a gateway in one of the networks of the director, which reveals a mistyped address.',
     'true',
-  ),
+  ).storedIfSet('onlink'),
   no_track: defaulted(
     flag,
     'false',
@@ -102,15 +105,28 @@ const fields = record('a route such as { destination: 198.51.100.0/24, via: 192.
   ),
 });
 
-export const route: ValueParser<RouteConfig> = mapped(fields, (raw) => ({
-  ...(raw.destination === 'default' ? getDefaultNetwork(raw.via ?? raw.source) : raw.destination),
-  ...(raw.via !== undefined && { via: raw.via }),
-  ...(raw.interface !== undefined && { interface: raw.interface }),
-  ...(raw.source !== undefined && { source: raw.source }),
-  ...(raw.metric !== undefined && raw.metric > 0 && { metric: raw.metric }),
-  ...(raw.table !== undefined && raw.table !== MAIN_TABLE && { table: raw.table }),
-  ...(raw.scope !== 'global' && { scope: raw.scope }),
-  ...(raw.blackhole && { blackhole: true }),
-  ...(raw.onlink && { onlink: true }),
-  ...(raw.no_track && raw.interface !== undefined && { noTrack: true }),
-}));
+const computedShape = {
+  destination: addressSchema,
+  prefixLength: storedInteger(0, 128),
+  metric: z.optional(storedInteger(0, 0xffff_ffff)),
+  table: z.optional(storedInteger(1, 0xffff_ffff)),
+  noTrack: z.optional(z.literal(true)),
+};
+
+const stored = asStored(
+  withLogic(fields, computedShape, (raw) => ({
+    ...(raw.destination === 'default' ? getDefaultNetwork(raw.via ?? raw.source) : raw.destination),
+    ...(raw.metric !== undefined && raw.metric > 0 && { metric: raw.metric }),
+    ...(raw.table !== undefined && raw.table !== MAIN_TABLE && { table: raw.table }),
+    ...(raw.no_track && raw.interface !== undefined && { noTrack: true as const }),
+  })),
+);
+
+export const route = {
+  ...stored,
+  describe: (value: RouteConfig) => ({
+    ...fields.describe(value),
+    destination: formatRouteDestination(value),
+    prefixLength: null,
+  }),
+};

@@ -1,20 +1,14 @@
 /** Schema of a process tracker (`vrrp.*.track.processes`). */
-import {
-  alternatives,
-  defaulted,
-  list,
-  mapped,
-  optional,
-  record,
-  reportMismatch,
-  required,
-  type ValueParser,
-} from '../parser/combinators.ts';
+
+import * as z from 'zod/mini';
+import { durationSchema, type Infer, integer as storedInteger } from '../field-schemas.ts';
+import { list, reportMismatch, withSchema } from '../parser/combinators.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
+import { asStored, record, withLogic, withShortForm } from '../parser/record.ts';
 import { duration, flag, integer, oneOf, text, textOrNumber } from '../parser/scalars.ts';
-import type { TrackedProcessConfig } from '../vrrp-instance.ts';
 import { trackerWeight } from './track-script.ts';
 
-const words = list(textOrNumber);
+const words = list(withSchema(textOrNumber, z.string()));
 
 /** One value with spaces is refused, because it is not clear whether it is one argument or several. */
 const argumentList: typeof words = {
@@ -33,7 +27,7 @@ const fields = record('a process with its settings', {
     processName,
     'The name of the process, as `ps -e` shows it. With `full_command` or `args`, it is the first word of the command line, as `ps -ef` shows it.',
     'nginx',
-  ),
+  ).storedAs('name'),
   full_command: defaulted(
     flag,
     'false',
@@ -46,14 +40,14 @@ const fields = record('a process with its settings', {
     'any arguments',
     'The arguments that the process must have. This key implies `full_command`.',
     '[-f, /etc/haproxy/haproxy.cfg]',
-  ),
+  ).storedIfSet('args'),
   args_match: defaulted(
     oneOf('exact', 'leading', 'prefix'),
     'exact',
     'How `args` is compared. With `exact`, the process has no other arguments. With `leading`, more arguments may follow. `prefix` is like `leading`, but the last item of `args` needs to be only the start of its argument.',
     'The default is `exact`, so that a similar command does not count by accident.',
     'leading',
-  ),
+  ).storedIfSet('argsMatch'),
   quorum: optional(
     integer(0, 65_535),
     '1, or 0 with `quorum_max: 0`',
@@ -65,14 +59,14 @@ const fields = record('a process with its settings', {
     'no limit',
     'The tracker is down while more matching processes run than this number.',
     '8',
-  ),
+  ).storedIfSet('quorumMax'),
   delay: defaulted(
     delay,
     '0s',
     'How long the tracker keeps its state after processes have exited. A process that restarts within this time causes no failover.',
     'There is no delay by default, so that the exit of a process causes a failover at once.',
     '3s',
-  ),
+  ).storedAs('delayMs'),
   fork_delay: optional(
     delay,
     'the value of `delay`',
@@ -85,34 +79,25 @@ const fields = record('a process with its settings', {
     'How the tracked process affects the VRRP instance. If the weight is 0, the instance goes to FAULT while the tracker is down. A positive weight raises the priority while the tracker is up. A negative weight lowers the priority while the tracker is down.',
     'The default weight 0 puts the instance into FAULT, because a director without the process should give up the VIPs regardless of its priority.',
     '-30',
-  ),
+  ).storedAs('weight'),
   reverse: defaulted(
     flag,
     'false',
     'Whether to invert the state. If this key is true, the tracker counts as down while the process runs.',
     'The state is not inverted by default, because a tracked process is normally one that must run.',
     'false',
-  ),
+  ).storedAs('reverse'),
 });
 
-export const trackedProcess: ValueParser<TrackedProcessConfig> = alternatives('the name of a process, or { name, … }', {
-  scalar: mapped(
-    processName,
-    (name): TrackedProcessConfig => ({ name, quorum: 1, delayMs: 0, forkDelayMs: 0, weight: 0, reverse: false }),
-  ),
-  map: mapped(
-    fields,
-    (raw): TrackedProcessConfig => ({
-      name: raw.name,
-      ...((raw.full_command || raw.args !== undefined) && { fullCommand: true }),
-      ...(raw.args !== undefined && { args: raw.args }),
-      ...(raw.args_match !== 'exact' && { argsMatch: raw.args_match }),
+export const trackedProcess = asStored(
+  withLogic(
+    withShortForm('the name of a process, or { name, … }', fields),
+    { fullCommand: z.optional(z.literal(true)), quorum: storedInteger(0, 65_535), forkDelayMs: durationSchema },
+    (raw) => ({
+      ...((raw.full_command || raw.args !== undefined) && { fullCommand: true as const }),
       quorum: raw.quorum ?? (raw.quorum_max === 0 ? 0 : 1),
-      ...(raw.quorum_max !== undefined && { quorumMax: raw.quorum_max }),
-      delayMs: raw.delay,
       forkDelayMs: raw.fork_delay ?? raw.delay,
-      weight: raw.weight,
-      reverse: raw.reverse,
     }),
   ),
-});
+);
+export type TrackedProcessConfig = Infer<typeof trackedProcess.schema>;

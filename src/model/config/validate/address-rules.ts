@@ -5,8 +5,8 @@ import { listAnnouncedVips } from '../bgp.ts';
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import { formatKeyPath } from '../problem-reporter.ts';
+import type { VipConfig } from '../schema/vip.ts';
 import { suggestName } from '../suggest-name.ts';
-import type { VipConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 export interface VipAssignment {

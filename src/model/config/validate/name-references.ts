@@ -4,7 +4,7 @@
  */
 
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
-import { PER_DIRECTOR_KEYS } from '../schema/per-director.ts';
+import { PER_DIRECTOR_KEYS } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
 import { type Finding, sortFindings } from '../validation-problem.ts';
 

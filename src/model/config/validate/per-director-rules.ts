@@ -1,7 +1,7 @@
 /** Validation rules for the values that `per_director` gives one director. */
 import type { Config } from '../config.ts';
 import type { ProblemReporter } from '../problem-reporter.ts';
-import type { VipConfig } from '../vrrp-instance.ts';
+import type { VipConfig } from '../schema/vip.ts';
 
 /** A director may put a VIP on another interface, but all directors must fail over the same addresses. */
 export function checkSameVips(shared: Config, own: Config, report: ProblemReporter): void {

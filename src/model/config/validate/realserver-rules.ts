@@ -1,13 +1,10 @@
 /** Validation rules for the realservers of a service: ports, address families, thresholds and health checks. */
 
 import { formatPorts, getFamily } from '../../address.ts';
-import { usesPort } from '../check-kinds.ts';
-import type { CheckConfig } from '../health-check.ts';
+import { type CheckConfig, findOptionProblem, usesPort } from '../health-check.ts';
 import { getServiceFamily } from '../listeners.ts';
-import type { PathStep } from '../parser/yaml-node-tree.ts';
-import { findClosestNode } from '../parser/yaml-node-tree.ts';
+import { findClosestNode, type PathStep } from '../parser/yaml-node-tree.ts';
 import type { DestinationConfig, ServiceConfig } from '../virtual-service.ts';
-import { findExpectationProblem, findTargetProblem } from './health-check-option-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /**
@@ -171,7 +168,7 @@ function findCheckProblem(
     const reason = listen.length === 0 ? 'has no `listen`' : 'listens on several ports or on port 0 (any port)';
     return [`the ${check.kind} check needs a port, because the service ${reason}`, '`port: NUMBER` in the check'];
   }
-  return findTargetProblem(check, address) ?? findExpectationProblem(check);
+  return findOptionProblem(check, address);
 }
 
 /** A service without `realservers` uses all of them. The author of another file rarely intends to join it. */

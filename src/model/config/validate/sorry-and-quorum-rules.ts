@@ -1,7 +1,7 @@
 /** Validation rules for the sorry server and the quorum of a service. */
 
 import { getFamily } from '../../address.ts';
-import { usesPort } from '../check-kinds.ts';
+import { usesPort } from '../health-check.ts';
 import { getServiceFamily } from '../listeners.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';

@@ -4,8 +4,9 @@
  */
 import type { Config } from '../config.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
+import type { TrackedProcessConfig } from '../schema/vrrp-tracked-process.ts';
 import { findOtherGroupMembers } from '../sync-group.ts';
-import type { InstanceConfig, TrackedProcessConfig } from '../vrrp-instance.ts';
+import type { InstanceConfig } from '../vrrp-instance.ts';
 import { formatProcessTracker, MAX_PROCESS_NAME_BYTES } from '../vrrp-tracked-process.ts';
 import type { Rule, RuleContext } from './rule.ts';
 

@@ -1,9 +1,8 @@
 /** Validation rules for health checks that go through the VIP (`via: vip`), and for the firewall marks of checks. */
 
 import { getFamily } from '../../address.ts';
-import { acceptsSilence, CHECK_KINDS } from '../check-kinds.ts';
 import type { Config } from '../config.ts';
-import type { CheckConfig } from '../health-check.ts';
+import { acceptsSilence, CHECK_KINDS, type CheckConfig } from '../health-check.ts';
 import type { PathStep } from '../parser/yaml-node-tree.ts';
 import {
   type CheckedServer,

@@ -8,7 +8,7 @@ import {
   type ProbeResult,
   updateCheckState,
 } from '../../../../src/agent/checks/health/check-state.ts';
-import type { CheckTiming } from '../../../../src/model/config/health-check.ts';
+import type { CheckTiming } from '../../../../src/model/config/checks/shared-keys.ts';
 
 const TIMING: CheckTiming = {
   intervalMs: 5_000,

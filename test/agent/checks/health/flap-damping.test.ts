@@ -5,7 +5,7 @@ import {
   updateCheckState,
 } from '../../../../src/agent/checks/health/check-state.ts';
 import { computeDampedRise, isDamped } from '../../../../src/agent/checks/health/flap-damping.ts';
-import type { CheckTiming } from '../../../../src/model/config/health-check.ts';
+import type { CheckTiming } from '../../../../src/model/config/checks/shared-keys.ts';
 
 const TIMING: CheckTiming = { intervalMs: 5_000, timeoutMs: 2_000, retries: 0, retryDelayMs: 0, rise: 2, warmupMs: 0 };
 

@@ -2,7 +2,9 @@
 
 import type { ProbeSpec } from '../../../../src/agent/checks/health/probes-from-config.ts';
 import { createProbeFactory, type Probe } from '../../../../src/agent/checks/probes/probe-factory.ts';
-import type { CheckConfig, CheckTiming, HttpExpectation } from '../../../../src/model/config/health-check.ts';
+import type { HttpExpectation } from '../../../../src/model/config/checks/http.ts';
+import type { CheckTiming } from '../../../../src/model/config/checks/shared-keys.ts';
+import type { CheckConfig } from '../../../../src/model/config/health-check.ts';
 import { FakeProbeSockets } from '../../kernel/fakes/fake-probe-sockets.ts';
 import { FakeTcpConnector } from '../../kernel/fakes/fake-tcp-connector.ts';
 

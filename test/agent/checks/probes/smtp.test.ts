@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { ReplyReader } from '../../../../src/agent/checks/probes/smtp-reply.ts';
+import { ReplyReader } from '../../../../src/agent/checks/probes/smtp.ts';
 import { LoopbackServers } from './loopback-servers.ts';
 import { buildCheck, buildSpec, createTestProbe } from './probe-builders.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withEndpointLock } from '../../../../src/agent/checks/probes/udp-source-port-lock.ts';
+import { withEndpointLock } from '../../../../src/agent/checks/probes/datagram-exchange.ts';
 
 it('starts the next task for the same endpoints when the previous one has finished or failed', async () => {
   const started: string[] = [];

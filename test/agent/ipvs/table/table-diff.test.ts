@@ -2,16 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DesiredService } from '../../../../src/agent/ipvs/table/desired-table.ts';
 import type { TableOwnership } from '../../../../src/agent/ipvs/table/managed-services.ts';
-import {
-  isSameDestination,
-  isSameService,
-  planTableChanges,
-  type TablePlan,
-} from '../../../../src/agent/ipvs/table/table-diff.ts';
+import { isSameService, planTableChanges, type TablePlan } from '../../../../src/agent/ipvs/table/table-diff.ts';
 import {
   destinationKey,
   type IpvsDestination,
   type IpvsService,
+  isSameDestination,
   type ServiceEntry,
   serviceKey,
 } from '../../../../src/agent/wire/ipvs.ts';

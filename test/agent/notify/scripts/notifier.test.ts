@@ -14,7 +14,7 @@ import { Notifier } from '../../../../src/agent/notify/scripts/notifier.ts';
 import type { StateChange } from '../../../../src/agent/notify/state-changes.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
 import type { Program, ProgramResult } from '../../../../src/agent/runtime/script-runner.ts';
-import type { NotifyConfig } from '../../../../src/model/config/vrrp-instance.ts';
+import type { NotifyConfig } from '../../../../src/model/config/schema/notify.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../../runtime-fixture.ts';
 import { configuration, instance } from '../../vrrp/protocol/config-fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TimerLag } from '../../../../src/agent/vrrp/process/timer-lag.ts';
+import { TimerLag } from '../../../../src/agent/vrrp/process/deadline-timer.ts';
 
 function createTimerLag() {
   const lines: string[] = [];

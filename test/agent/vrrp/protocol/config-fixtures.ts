@@ -3,12 +3,10 @@
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import { type Address, getHostPrefix } from '../../../../src/model/address.ts';
 import type { Config, DirectorConfig } from '../../../../src/model/config/config.ts';
-import type {
-  GarpConfig,
-  InstanceConfig,
-  NotifyConfig,
-  VipConfig,
-} from '../../../../src/model/config/vrrp-instance.ts';
+import type { GarpConfig } from '../../../../src/model/config/schema/gratuitous-arp.ts';
+import type { NotifyConfig } from '../../../../src/model/config/schema/notify.ts';
+import type { VipConfig } from '../../../../src/model/config/schema/vip.ts';
+import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
 
 export const address = (text: string): Address => text as Address;
 

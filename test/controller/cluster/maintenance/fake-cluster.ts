@@ -2,12 +2,10 @@
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
+import type { MaintenanceOptions } from '../../../../src/controller/cluster/maintenance/maintenance-options.ts';
 import type { MaintenanceWork, WorkResult } from '../../../../src/controller/cluster/maintenance/maintenance-task.ts';
 import type { MaintenanceVerifier } from '../../../../src/controller/cluster/maintenance/maintenance-verifier.ts';
-import {
-  type MaintenanceOptions,
-  maintain,
-} from '../../../../src/controller/cluster/maintenance/rolling-maintenance.ts';
+import { maintain } from '../../../../src/controller/cluster/maintenance/rolling-maintenance.ts';
 import type { PollClock } from '../../../../src/controller/cluster/poll-clock.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../../src/model/status/verification.ts';

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { listClusterChanges } from '../../../../src/controller/cluster/plan/cluster-changes.ts';
+import { toCanonicalJson } from '../../../../src/model/config/canonical-json.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 
@@ -28,6 +29,11 @@ describe("the cluster's changes", () => {
 
   it('are empty for the same configuration', () => {
     expect(listClusterChanges(loadExampleTopology('full'), loadExampleTopology('full'))).toEqual([]);
+  });
+
+  it('are empty for a stored configuration, whose fields are sorted', () => {
+    const config = loadExampleTopology('full');
+    expect(listClusterChanges(JSON.parse(toCanonicalJson(config)), config)).toEqual([]);
   });
 
   it.each([

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { exportKeepalived } from '../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
-import { compileBodyPattern } from '../../../../src/model/config/body-pattern.ts';
+import { compileBodyPattern } from '../../../../src/model/config/checks/http.ts';
 
 const buildConf = (checker: string): string => `
 vrrp_instance front {

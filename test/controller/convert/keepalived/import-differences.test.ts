@@ -8,7 +8,7 @@ import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { selectDirectorConfig } from '../../../../src/model/config/per-director.ts';
 import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
 import { generateConfig } from './generate-config.ts';
-import { importSample } from './import-sample.ts';
+import { importSample, removeIncompleteLines } from './import-sample.ts';
 
 const front = (settings) => ({ instances: [settings] });
 const service = (settings) => ({ services: [settings] });
@@ -185,7 +185,7 @@ describe('a generated file', { timeout: 900_000 }, () => {
     const isName =
       /expected (an absolute path|a user name|a group name|an interface name such|the name of a process)|no process can have/;
     for (const seed of seeds) {
-      const { text } = importSample('dup-vs', () => generateConfig(seed, true));
+      const { text } = importSample('dup-vs', () => removeIncompleteLines(generateConfig(seed, true)));
       const { problems = [] } = loadTopology(text, 'topology.yaml');
       const errors = problems.filter(({ severity }) => severity === 'error').map(formatProblem);
       expect(

@@ -153,7 +153,7 @@ describe('syntax errors', () => {
 
   it.each([
     ['', /no usable vrrp_instance or virtual_server$/],
-    ['checkinterval=5\nvirtual=192.0.2.100:80\n', /looks like an ldirectord configuration$/],
+    ['checkinterval=5\nvirtual=192.0.2.100:80\n', /looks like an ldirectord configuration; run ipvsadm -Sn/],
     ['http {\n  server { listen 80; }\n}\n', /looks like an nginx configuration$/],
   ])('the foreign file %j is rejected', (text, why) => {
     const { topology, notes } = importText(text);

@@ -22,3 +22,24 @@ export function importSample(name, edit = undefined, secrets = 'text') {
     required: notes.filter(({ required }) => required).map(({ what }) => what),
   };
 }
+
+export function importText(text, name = 'lb1.conf') {
+  const files = [{ director: 'lb1', file: { name, text } }];
+  return importKeepalived({
+    files,
+    include: () => [],
+    addresses: [],
+    names: new Map(),
+    cluster: 'c',
+    secrets: 'reference',
+  });
+}
+
+/** Removes the keywords that lack their value, for which keepalived and the import refuse the whole file. */
+export function removeIncompleteLines(text) {
+  const refused = importText(text).notes.filter(({ why }) => why.startsWith('the value is missing'));
+  return text
+    .split('\n')
+    .filter((_line, index) => !refused.some(({ at }) => at.line === index + 1))
+    .join('\n');
+}

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { renderDirectorScript } from '../../../../src/controller/host/desired/director-boot-script.ts';
+import { renderDirectorScript } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { renderModulesFile } from '../../../../src/controller/host/desired/kernel-modules-file.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
 

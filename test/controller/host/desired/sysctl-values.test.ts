@@ -1,7 +1,7 @@
 /** A sysctl value stays one value in the files and scripts that lvsctl writes. */
 import { expect, it } from 'vitest';
+import { renderSysctlFile } from '../../../../src/controller/host/desired/build-managed-files.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { renderSysctlFile } from '../../../../src/controller/host/desired/sysctl-file.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { parseSysctlConf } from '../../../../src/model/sysctl-conf.ts';
 

@@ -37,7 +37,7 @@ alerts: { webhook: { url: "http://[hook/" } }
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 alerts: { webhook: "https://hook/t0ken" }
-#! 3:20: alerts.webhook: the value is not valid here (expected { url, format, headers, proxy })
+#! 3:20: alerts.webhook: the value is not valid here (expected { url, format, headers, proxy }; for example, `webhook: { url: "https://alerts.example.com/hook" }`)
 --- # keys of another format
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }

@@ -13,7 +13,7 @@ services:
 #! 6:66: services.b.checks[0].sni: `sni` has no effect in a TCP check without TLS (expected `tls: true` in the check)
 #! 6:80: services.b.checks[0].verify: `verify` has no effect in a TCP check without TLS (expected `tls: true` in the check)
 #! 7:67: services.c.checks[0].send: the text contains ${, but is not one whole secret reference (env, file or cmd) (expected a list in which the reference is an item of its own: ["AUTH ", "${env:NAME}", "\r\n"])
-#! 8:90: services.d.checks[0].expect: 'OK' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)
+#! 8:90: services.d.checks[0].expect: 'OK' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits, or { hex: … }; for example, `expect: "32"`)
 #! 9:72: services.e.checks[0].client_certificate.key: required key 'key' is missing (expected an absolute path)
 #! 9:100: services.e.checks[0].client_certificate.cert: 'a.pem' is not valid here (expected an absolute path)
 #! 10:48: services.f.checks[0]: `require_reply: false` contradicts `expect`, which requires a reply (expected only one of these keys)

@@ -26,7 +26,7 @@ services:
   w: { listen: 10.0.0.9:83, fwmark: 0, mode: dr }
 #! 6:37: services.y.fwmark: mark 6 is already used by service x (expected another firewall mark, or `fwmark: auto`)
 #! 7:37: services.z.fwmark: mark 1280704513 (0x4c560001) is in the range 0x4c560000/16, which is reserved for probes of `via: vip` health checks (expected a firewall mark outside the range set in ipvs.probe_marks)
-#! 8:37: services.w.fwmark: 0 is not valid here (expected a firewall mark from 1 to 4294967295, or auto)
+#! 8:37: services.w.fwmark: 0 is not valid here (expected a firewall mark from 1 to 4294967295, or auto, or { mark, external, family }; for example, `fwmark: auto`)
 --- # DR and TUN cannot translate ports
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }

@@ -17,8 +17,8 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 services:
 vrrp:
-#! 3:10: services: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a virtual service)
-#! 4:6: vrrp: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a VRRP instance)
+#! 3:10: services: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a virtual service; for example, `services: { http: { listen: 192.0.2.100:80, mode: dr } }`)
+#! 4:6: vrrp: an empty value is not valid here (expected a mapping in which each key is a name (letters, digits, . _ -) and each value is a VRRP instance; for example, `vrrp: { public: { vrid: 51, vips: [192.0.2.100], prefer: [lb1, lb2] } }`)
 --- # a misspelled section causes no follow-up errors about its names
 cluster: a
 directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
@@ -52,7 +52,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.256 } }, lb2: { dip: { eth/1: 10.0.0.2 }
 realservers: { web1: { rip: 10.1 }, web2: { rip: web2.example.com }, web3: { rip: "fe80::1%eth0" } }
 #! 2:34: directors.lb1.dip.eth1: '10.0.0.256' is not valid here (expected an IP address such as 192.0.2.10)
 #! 2:64: directors.lb2.dip.eth/1: 'eth/1' is not valid here (expected an interface name such as eth1)
-#! 2:134: directors.lb4.dip: '10.0.0.4' is not valid here (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values)
+#! 2:134: directors.lb4.dip: '10.0.0.4' is not valid here (expected a mapping in which each key is an interface name such as eth1 and each value is an IP address such as 192.0.2.10, or a list of such values; for example, `dip: { eth0: [192.0.2.11, "2001:db8::11"], eth1: 198.51.100.11 }`)
 #! 2:166: directors.lb5.dip.eth1: the list is empty (expected a list in which each item is an IP address such as 192.0.2.10)
 #! 2:205: directors.lb6.dip.eth1[1]: 'fe80::6%eth1' is not valid here (expected an IP address such as 192.0.2.10)
 #! 3:29: realservers.web1.rip: 10.1 is not valid here (expected an IP address such as 192.0.2.10)
@@ -120,7 +120,7 @@ scripts:
   d: { run: [/usr/bin/pgrep, 5, true] }
 #! 4:14: scripts.a.run[0]: 'pgrep nginx' is not the name of a program (expected each argument as its own list item, or the whole command as a string)
 #! 5:14: scripts.b.run[0]: 'bin/pgrep' is not an absolute path (expected an absolute path, or the name of a program in the PATH)
-#! 6:13: scripts.c.run: a list is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs)
+#! 6:13: scripts.c.run: a list is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs; for example, `run: [/usr/bin/pgrep, nginx]`)
 --- # invalid checks
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -150,7 +150,7 @@ services:
 #! 13:28: services.a.checks[3].status: 700 is not valid here (expected an HTTP status such as 200 or a range such as 200-204, from 100 to 599)
 #! 14:21: services.a.checks[4].statsu: unknown key 'statsu' (expected one of http, host, method, headers, status, md5, sha256, body, not_body, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via; did you mean 'status'?)
 #! 15:16: services.a.checks[5].tcp: 0 is not valid here (expected a port from 1 to 65535, or true)
-#! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp)
+#! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp; for example, `checks: [{ http: /healthz }]`)
 #! 17:27: services.a.checks[7].body: '(' is not a valid regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)
 #! 18:19: services.a.checks[8].script: 5 is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs)
 #! 19:23: services.a.checks[9].udp.hex: '303' is not valid here (expected up to 1000 bytes as pairs of hexadecimal digits)

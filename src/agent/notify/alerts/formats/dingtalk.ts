@@ -3,7 +3,7 @@
  * https://help.dingtalk.io/open/development/custom-robots-send-group-messages
  */
 import { createHmac } from 'node:crypto';
-import type { WebhookConfig } from '../../../../model/config/webhook.ts';
+import type { WebhookConfig } from '../../../../model/config/schema/alerts.ts';
 import { parseJsonObject } from '../webhook-response.ts';
 import { formatChatLine, MAX_ALERTS_PER_MESSAGE } from './chat-text.ts';
 import type { WebhookFormat } from './webhook-format.ts';

@@ -6,7 +6,7 @@
  * is a takeover from a MASTER that has vanished: that incident ends when any director becomes BACKUP again.
  */
 import { createHash } from 'node:crypto';
-import type { WebhookConfig } from '../../../../model/config/webhook.ts';
+import type { WebhookConfig } from '../../../../model/config/schema/alerts.ts';
 import type { Alert } from '../../../../model/status/alert.ts';
 import { SILENT_MASTER_CAUSE } from '../../../vrrp/protocol/backup-state.ts';
 import { isJsonObject } from '../webhook-response.ts';

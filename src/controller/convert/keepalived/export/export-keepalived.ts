@@ -5,11 +5,13 @@
 
 import type { Config } from '../../../../model/config/config.ts';
 import { isSyncActive, listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
+import { DIRECTOR_KEYWORDS, HOST_KEYWORDS, TOPOLOGY_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
 import { applySyncGroupSettings } from '../../../../model/config/sync-group.ts';
+import type { ServiceConfig } from '../../../../model/config/virtual-service.ts';
 import { toSingleLine } from '../../../../model/single-line-text.ts';
 import { type ConfNode, formatConf, formatSeconds, includeIf } from './conf-syntax.ts';
-import { buildSslBlock } from './ssl-block.ts';
+import { createKeyWriter } from './key-writer.ts';
 import { type UnsupportedSetting, UnsupportedSettings } from './unsupported-settings.ts';
 import { buildServiceBlocks } from './virtual-server-blocks.ts';
 import { buildInstanceBlocks, buildScriptBlock, buildSyncGroupBlock, omitInstancesWithoutVips } from './vrrp-blocks.ts';
@@ -115,40 +117,17 @@ function listSyncSysctlComments(config: Config): string[] {
   ];
 }
 
-function reportClusterSettings(
-  { alerts, bgp, directors, instances, metrics, realservers }: Config,
-  secrets: string,
-  unsupported: UnsupportedSettings,
-): void {
-  unsupported.addIf(bgp !== undefined, 'bgp', 'keepalived does not announce VIPs; their services would get no traffic');
-  unsupported.addIf(
-    alerts.smtp !== null,
-    'alerts.smtp',
-    'not exported; add smtp_server and notification_email to keepalived.conf yourself',
-  );
-  unsupported.addIf(
-    alerts.webhook !== null,
-    'alerts.webhook',
-    'keepalived does not support webhooks; call the webhook from a notify command',
-  );
+function reportClusterSettings(config: Config, secrets: string, unsupported: UnsupportedSettings): void {
+  const { directors, instances, metrics, realservers } = config;
+  createKeyWriter(TOPOLOGY_KEYWORDS, config, (key) => key, unsupported)();
   unsupported.addIf(metrics.port !== null || metrics.textfile !== null, 'metrics', 'keepalived has no metrics');
   unsupported.addIf(
     new Set(instances.map(({ garp }) => garp.intervalMs)).size > 1,
     'vrrp',
     'keepalived has one `garp.interval` for all instances; the longest one is used',
   );
-  for (const { name, vips } of directors)
-    unsupported.addIf(
-      vips.length > 0,
-      `directors.${name}.vips`,
-      "static VIPs are not exported; add them to the host's network configuration",
-    );
-  for (const { name, masquerade } of realservers)
-    unsupported.addIf(
-      masquerade !== undefined,
-      `realservers.${name}.masquerade`,
-      'not exported; add a masquerading rule to the firewall of the directors',
-    );
+  for (const host of directors) createKeyWriter(DIRECTOR_KEYWORDS, host, `directors.${host.name}`, unsupported)();
+  for (const host of realservers) createKeyWriter(HOST_KEYWORDS, host, `realservers.${host.name}`, unsupported)();
   if (secrets === 'shown') return;
   for (const { name, authentication } of instances)
     unsupported.addIf(
@@ -156,4 +135,39 @@ function reportClusterSettings(
       `vrrp.${name}.authentication`,
       'the password is omitted; use --secrets to include it',
     );
+}
+
+/** Returns an empty list if no check has a client certificate or its own CAs. */
+function buildSslBlock(
+  services: readonly ServiceConfig[],
+  includeSecrets: boolean,
+  unsupported: UnsupportedSettings,
+): ConfNode[] {
+  const uses = services.flatMap(({ name, realservers }) =>
+    realservers
+      .flatMap(({ checks }) => checks.filter((check) => check.kind === 'https'))
+      .map(({ ca, clientCertificate: client }) => ({ path: `services.${name}.checks`, ca, client })),
+  );
+  const chosen = uses.find(({ client }) => client !== undefined) ?? uses.find(({ ca }) => ca !== undefined);
+  if (chosen === undefined) return [];
+  const { path, ca, client } = chosen;
+  for (const use of uses)
+    unsupported.addIf(
+      JSON.stringify([use.ca, use.client]) !== JSON.stringify([ca, client]),
+      use.path,
+      `keepalived has one \`ca\` and \`client_certificate\` for all HTTPS checks; those of the first such check in ${path} are used`,
+    );
+  const password = client?.password?.value ?? null;
+  unsupported.addIf(
+    password !== null && !includeSecrets,
+    path,
+    'the password of the client certificate is omitted; use --secrets to include it',
+  );
+  const lines = [
+    ...unsupported.formatWord('ca', ca ?? null, path),
+    ...unsupported.formatWord('certificate', client?.cert ?? null, path),
+    ...unsupported.formatWord('key', client?.key ?? null, path),
+    ...unsupported.formatWord('password', includeSecrets ? password : null, path),
+  ];
+  return [['SSL', lines]];
 }

@@ -1,5 +1,7 @@
 /** Exports the process trackers of an instance as `vrrp_track_process` blocks. */
-import type { InstanceConfig, TrackedProcessConfig } from '../../../../model/config/vrrp-instance.ts';
+
+import type { TrackedProcessConfig } from '../../../../model/config/schema/vrrp-tracked-process.ts';
+import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, isQuotable, quoteWord } from './conf-syntax.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';

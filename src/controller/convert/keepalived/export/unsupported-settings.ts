@@ -1,6 +1,7 @@
 /** Collects the topology settings that keepalived.conf cannot express, so that the export reports them. */
-import type { RunAs } from '../../../../model/config/run-as.ts';
-import type { Argv } from '../../../../model/config/vrrp-instance.ts';
+
+import type { Argv } from '../../../../model/config/field-schemas.ts';
+import type { RunAs } from '../../../../model/config/schema/run-as.ts';
 import { formatSeconds, isQuotable, MAX_LINE_BYTES, quoteCommand, quoteWord } from './conf-syntax.ts';
 
 export interface UnsupportedSetting {

@@ -2,6 +2,7 @@
 
 import { formatPorts } from '../../../../model/address.ts';
 import { listFtpPorts } from '../../../../model/config/ftp-helper.ts';
+import { REALSERVER_KEYWORDS, SERVICE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
@@ -10,6 +11,7 @@ import { formatNetmask } from '../../ipvsadm/format-rules.ts';
 import { getDefaultServiceName } from '../service-name.ts';
 import { buildCheckerBlock, buildTimingLines } from './checker-blocks.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import { createKeyWriter } from './key-writer.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
 export function buildServiceBlocks(service: ServiceConfig, unsupported: UnsupportedSettings): readonly ConfNode[] {
@@ -61,20 +63,21 @@ function buildVirtualServerBlock(
   const { name, realservers, quorum, notify, onFail, start } = service;
   const timing = realservers.flatMap(({ checks }) => checks)[0]?.timing ?? null;
   const path = `services.${name}`;
+  const write = createKeyWriter(SERVICE_KEYWORDS, service, path, unsupported);
   return [
     `virtual_server ${head}`,
     [
-      ...(timing === null ? [] : buildTimingLines(timing)),
+      ...(timing === null ? [] : buildTimingLines(timing, null, `${path}.checks`, unsupported)),
       ...buildSchedulerLines(service),
       `lvs_method ${formatMethod(service)}`,
       ...includeIf(service.mark === null, `protocol ${(listener?.protocol ?? 'tcp').toUpperCase()}`),
       ...buildPersistenceLines(service),
-      ...includeIf(service.onePacket, 'ops'),
+      ...write('one_packet'),
       ...includeIf(service.onlyWhenMaster && service.mark === null, 'ha_suspend'),
       ...includeIf(start === 'down', 'alpha'),
-      ...includeIf(quorum.onStop === 'down', 'omega'),
+      ...write('quorum.on_stop'),
       ...includeIf(onFail.action === 'quiesce', 'inhibit_on_failure'),
-      `quorum ${quorum.weight}`,
+      ...write(),
       ...includeIf(quorum.hysteresis > 0, `hysteresis ${quorum.hysteresis}`),
       ...unsupported.formatCommand('quorum_up', quorum.up, notify, `${path}.quorum.up`),
       ...unsupported.formatCommand('quorum_down', quorum.down, notify, `${path}.quorum.down`),
@@ -124,12 +127,12 @@ function buildSorryLines(service: ServiceConfig, listener: Listener | undefined)
 }
 
 function buildRealServerBlock(
-  { name: realserver, address, weight, checks, upperThreshold, lowerThreshold, ...own }: DestinationConfig,
+  own: DestinationConfig,
   { name, notify: shared, mark, realservers }: ServiceConfig,
   listener: Listener | undefined,
   unsupported: UnsupportedSettings,
 ): ConfNode {
-  const notify = own.notify ?? shared;
+  const { name: realserver, address, weight, checks, notify = shared } = own;
   const port = own.port ?? (mark === null ? (listener?.port ?? 0) : 0);
   const path = `services.${name}`;
   const timing = realservers.flatMap((config) => config.checks)[0]?.timing;
@@ -138,8 +141,7 @@ function buildRealServerBlock(
     [
       `# ${realserver}`,
       `weight ${weight}`,
-      ...includeIf(upperThreshold > 0, `uthreshold ${upperThreshold}`),
-      ...includeIf(lowerThreshold > 0, `lthreshold ${lowerThreshold}`),
+      ...createKeyWriter(REALSERVER_KEYWORDS, own, `${path}.realservers`, unsupported)(),
       ...unsupported.formatCommand('notify_up', notify.up, notify, `${path}.notify.up`),
       ...unsupported.formatCommand('notify_down', notify.down, notify, `${path}.notify.down`),
       ...checks.flatMap((check) =>
@@ -150,8 +152,9 @@ function buildRealServerBlock(
 }
 
 function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedSettings): void {
-  const { name, slowStartMs, onFail, sorry, onlyWhenMaster, drain, failOpenShare } = service;
+  const { name, sorry, onlyWhenMaster, drain, failOpenShare } = service;
   const path = `services.${name}`;
+  const report = createKeyWriter(SERVICE_KEYWORDS, service, path, unsupported);
   // The default value of `fail_open` is reported as unsupported only if the service has a sorry server. Otherwise,
   // every export would fail.
   unsupported.addIf(
@@ -159,26 +162,13 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     `${path}.fail_open`,
     'not supported; keepalived takes every failing realserver out of service, like `fail_open: false`',
   );
-  unsupported.addIf(
-    service.sourceNat !== undefined,
-    `${path}.source_nat`,
-    'not exported; set net.ipv4.vs.conntrack=1 and add an SNAT rule for the connections of IPVS',
-  );
+  report('source_nat');
   unsupported.addIf(
     listFtpPorts(service).length > 0,
     `${path}.ftp`,
     `keepalived does not load the FTP helper; load the module ip_vs_ftp with ports=${listFtpPorts(service).join()}`,
   );
-  unsupported.addIf(
-    slowStartMs > 0,
-    `${path}.slow_start`,
-    'not supported; keepalived gives a realserver its full weight immediately',
-  );
-  unsupported.addIf(
-    onFail.afterMs > 0,
-    `${path}.on_fail.after`,
-    'not supported; keepalived cannot delay the removal of a failed realserver',
-  );
+  report('slow_start', 'on_fail');
   unsupported.addIf(
     onlyWhenMaster,
     `${path}.only_when_master`,
@@ -196,9 +186,5 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     `${path}.sorry.quiesce`,
     'keepalived keeps the realservers at weight 0 beside the sorry server only, and always, with `on_fail: { action: quiesce }`',
   );
-  unsupported.addIf(
-    sorry?.kind === 'host' && sorry.checks.length > 0,
-    `${path}.sorry.checks`,
-    'keepalived does not check a sorry server',
-  );
+  report();
 }

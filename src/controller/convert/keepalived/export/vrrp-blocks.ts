@@ -2,38 +2,44 @@
 
 import { getHostPrefix } from '../../../../model/address.ts';
 import type { Config } from '../../../../model/config/config.ts';
+import {
+  INSTANCE_KEYWORDS,
+  NOTIFY_COMMANDS,
+  NOTIFY_KEYWORDS,
+  SCRIPT_KEYWORDS,
+} from '../../../../model/config/keywords/keepalived.ts';
+import type { NotifyConfig } from '../../../../model/config/schema/notify.ts';
+import type { VipConfig } from '../../../../model/config/schema/vip.ts';
 import { getVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
 import type {
   InstanceConfig,
-  NotifyConfig,
   SyncGroupConfig,
   TrackScriptConfig,
-  VipConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
 import { formatRoute } from '../../../../model/route.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
+import { createKeyWriter, type KeyWriter } from './key-writer.ts';
 import { buildProcessBlocks } from './track-process-blocks.ts';
 import type { UnsupportedSettings } from './unsupported-settings.ts';
 
 /** Returns null if the command cannot be exported. */
 export function buildScriptBlock(script: TrackScriptConfig, unsupported: UnsupportedSettings): ConfNode | null {
-  const { name, run, weight, reverse, start } = script;
+  const { name, run, weight, reverse } = script;
   const path = `scripts.${name}`;
   const [command] = unsupported.formatCommand('script', run, null, path);
   if (command === undefined) return null;
+  const write = createKeyWriter(SCRIPT_KEYWORDS, script, path, unsupported);
   return [
     `vrrp_script ${quoteWord(name)}`,
     [
       command,
-      unsupported.formatWholeSeconds('interval', script.intervalMs, `${path}.interval`),
-      unsupported.formatWholeSeconds('timeout', script.timeoutMs, `${path}.timeout`),
+      ...write('interval', 'timeout'),
       `weight ${convertScriptWeight(weight, reverse)}${reverse ? ' reverse' : ''}`,
-      `rise ${script.rise}`,
-      `fall ${script.fall}`,
+      ...write('rise', 'fall'),
       `user ${unsupported.formatOwner(script, path)}`,
-      ...includeIf(start === 'down', 'init_fail'),
+      ...write(),
     ],
   ];
 }
@@ -42,35 +48,24 @@ export function buildSyncGroupBlock(
   { name, members, notify }: SyncGroupConfig,
   unsupported: UnsupportedSettings,
 ): ConfNode {
-  unsupported.addIf(
-    notify.lowerPriority !== undefined,
-    `sync_groups.${name}.notify.lower_priority`,
-    'not exported; keepalived has this command only in an instance',
-  );
+  const path = `sync_groups.${name}.notify`;
+  const reason = 'not exported; keepalived has this command only in an instance';
+  unsupported.addIf(notify.lowerPriority !== undefined, `${path}.lower_priority`, reason);
   return [
     `vrrp_sync_group ${quoteWord(name)}`,
     [
       ['group', members.map(quoteWord)],
       'sync_group_tracking_weight',
-      ...buildNotifyLines(notify, `sync_groups.${name}.notify`, unsupported),
+      ...createKeyWriter(NOTIFY_KEYWORDS, notify, path, unsupported)(),
+      ...buildNotifyLines({ ...notify, lowerPriority: undefined }, path, unsupported),
     ],
   ];
 }
 
 function buildNotifyLines(notify: NotifyConfig, path: string, unsupported: UnsupportedSettings): string[] {
-  unsupported.addIf(
-    notify.name !== undefined,
-    `${path}.name`,
-    'not exported; keepalived passes the name of the block, so rename the block',
+  return NOTIFY_COMMANDS.flatMap(({ key, keyword, name }) =>
+    unsupported.formatCommand(keyword, notify[name] ?? null, notify, `${path}.${key}`),
   );
-  const lines = [
-    ['notify_master', 'master'],
-    ['notify_backup', 'backup'],
-    ['notify_fault', 'fault'],
-    ['notify_stop', 'stop'],
-    ['notify', 'any'],
-  ] as const;
-  return lines.flatMap(([keyword, key]) => unsupported.formatCommand(keyword, notify[key], notify, `${path}.${key}`));
 }
 
 /**
@@ -86,7 +81,8 @@ export function buildInstanceBlocks(
   unsupported: UnsupportedSettings,
 ): readonly ConfNode[] {
   const { name, version, preempt, advertIntervalMs, notify } = instance;
-  reportInstanceSettings(instance, unsupported);
+  const write = createKeyWriter(INSTANCE_KEYWORDS, instance, `vrrp.${name}`, unsupported);
+  reportInstanceSettings(instance, write, unsupported);
   const processes = buildProcessBlocks(instance, unsupported);
   const block: ConfNode = [
     `vrrp_instance ${quoteWord(name)}`,
@@ -104,19 +100,11 @@ export function buildInstanceBlocks(
       ...includeIf(usesPlainChecksum(instance), '# v3_checksum_as_v2'),
       ...includeIf(instance.virtualMac.enabled, formatUseVmac(instance)),
       ...includeIf(instance.virtualMac.enabled && instance.virtualMac.transmitFrom === 'base', 'vmac_xmit_base'),
-      ...buildGarpLines(instance, unsupported),
-      ...includeIf(instance.answerLowerPriority === false, 'lower_prio_no_advert'),
-      ...includeIf(instance.dontTrackPrimary === true, 'dont_track_primary'),
+      ...write(),
       ...buildTrackBlocks(instance, scripts, unsupported),
       ...includeIf(processes.size > 0, ['track_process', [...processes.keys()]]),
       ...buildAddressBlocks(instance, unsupported),
       ...buildNotifyLines(notify, `vrrp.${name}.notify`, unsupported),
-      ...unsupported.formatCommand(
-        'notify_master_rx_lower_pri',
-        notify.lowerPriority ?? null,
-        notify,
-        `vrrp.${name}.notify.lower_priority`,
-      ),
     ],
   ];
   return [...processes.values(), block];
@@ -186,18 +174,6 @@ function buildTransportLines(
   ];
 }
 
-function buildGarpLines({ name, garp }: InstanceConfig, unsupported: UnsupportedSettings): string[] {
-  const path = `vrrp.${name}.garp`;
-  return [
-    unsupported.formatWholeSeconds('garp_master_delay', garp.againAfterMs, `${path}.again_after`),
-    `garp_master_repeat ${garp.count}`,
-    unsupported.formatWholeSeconds('garp_master_refresh', garp.refreshMs, `${path}.refresh`),
-    `garp_master_refresh_repeat ${garp.refreshCount}`,
-    unsupported.formatWholeSeconds('garp_lower_prio_delay', garp.lowerPriority.afterMs, `${path}.lower_priority.after`),
-    `garp_lower_prio_repeat ${garp.lowerPriority.count}`,
-  ];
-}
-
 function buildTrackBlocks(
   { name: instance, track }: InstanceConfig,
   scripts: readonly TrackScriptConfig[],
@@ -249,36 +225,23 @@ function formatVip(
   ].join(' ');
 }
 
-const TRACK_FILE_REASON =
-  "not exported; keepalived's track_file reads a number from the file instead of testing that it exists";
-
 function usesPlainChecksum({ version, family, checksum }: InstanceConfig): boolean {
   return version === 3 && family === 4 && checksum === 'plain';
 }
 
-function reportInstanceSettings(instance: InstanceConfig, unsupported: UnsupportedSettings): void {
-  const { name, garp, track, hmac, authentication, version } = instance;
+function reportInstanceSettings(instance: InstanceConfig, write: KeyWriter, unsupported: UnsupportedSettings): void {
+  const { name, garp } = instance;
   const path = `vrrp.${name}`;
   unsupported.addIf(
     usesPlainChecksum(instance),
     `${path}.checksum`,
     'requires keepalived 2.2.8 or later; uncomment v3_checksum_as_v2 in the exported file',
   );
-  unsupported.addIf(
-    hmac !== null,
-    `${path}.hmac`,
-    'not exported, so advertisements will be unsigned; keepalived supports auth_hmac from version 2.4.2',
-  );
-  unsupported.addIf(
-    authentication !== null && version === 3,
-    `${path}.authentication`,
-    'VRRP version 3 does not support password authentication',
-  );
+  write('hmac');
   unsupported.addIf(
     garp.count !== garp.again,
     `${path}.garp.again`,
     'keepalived uses the same packet count for both rounds of gratuitous ARP, so `garp.count` is also used for the second round',
   );
-  unsupported.addIf(track.services.length > 0, `${path}.track.services`, 'keepalived cannot track services');
-  unsupported.addIf(track.files.length > 0, `${path}.track.files`, TRACK_FILE_REASON);
+  write('track');
 }

@@ -2,17 +2,16 @@
  * Reads keepalived.conf blocks by calling one handler per keyword. A statement without a handler is reported to the
  * user in an import note.
  */
+
 import { type Address, parseAddress } from '../../../../model/address.ts';
 import { type Draft, type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
-import type { ImportNote, ImportNotes } from './import-notes.ts';
+import type { ImportNotes } from './import-notes.ts';
+import type { SkippedKeywords } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { FLAGS, reportFlagValue } from './switches.ts';
 
 /** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
-
-/** Maps each keyword that the importer knows but skips to the kind and text of the note that the user sees. */
-export type SkippedKeywords = Readonly<Record<string, readonly [kind: ImportNote['kind'], why: string]>>;
 
 export function readBlock(
   block: readonly Statement[],
@@ -34,11 +33,6 @@ export function readBlock(
 }
 
 const UNSUPPORTED_REASON = 'lvsctl does not support this setting';
-
-/** Returns the same note for each of several keywords, which are separated by white space. */
-export function skipAll(kind: ImportNote['kind'], why: string, keywords: string): SkippedKeywords {
-  return Object.fromEntries(keywords.split(/\s+/).map((keyword) => [keyword, [kind, why]]));
-}
 
 /** Returns the statements inside the block, or an empty list if there is no block. */
 export function getBlockStatements({ block }: Statement): readonly Statement[] {

@@ -1,14 +1,18 @@
 /** Converts the checkers of a keepalived `real_server` into topology health checks. */
 
 import { type Address, getFamily } from '../../../../model/address.ts';
-import { domainName } from '../../../../model/config/schema/health-check.ts';
-import { hostName } from '../../../../model/config/schema/http-check.ts';
+import { domainName } from '../../../../model/config/checks/dns.ts';
+import { type KindName, usesPort } from '../../../../model/config/health-check.ts';
+import { CHECK_KEYWORDS, CHECKERS } from '../../../../model/config/keywords/keepalived.ts';
+import { UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { hostName } from '../../../../model/config/parser/network-values.ts';
 import { type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
 import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';
-import { createScriptTimeoutHandler, createTimingHandlers, resolveTiming, type Timing } from './check-timing.ts';
+import { createScriptTimeoutHandler, createTimingHandlers, resolveTiming } from './check-timing.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { PORT, readInteger, readSwitch, reportIgnored, UINT_MAX } from './numbers.ts';
+import { createKeyHandlers, type KeyEntries } from './key-reader.ts';
+import { PORT, readInteger, readSwitch, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_CHECKER } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { readText } from './text-values.ts';
@@ -17,9 +21,9 @@ import { parseUrl, parseVirtualHost } from './url-block.ts';
 
 /** What a check inherits from its real_server. */
 export interface InheritedCheckSettings {
-  readonly timing: Timing;
+  readonly timing: KeyEntries;
   /** The timing of the virtual_server, without the settings of the real_server. */
-  readonly serviceTiming: Timing;
+  readonly serviceTiming: KeyEntries;
   readonly virtualhost: Entry | null;
   readonly scriptUser: Entry;
   readonly address: Address;
@@ -30,7 +34,7 @@ export interface InheritedCheckSettings {
 }
 
 interface CheckerState {
-  timing: Timing;
+  readonly timing: KeyEntries;
   virtualhost: Entry | null;
   port: number;
   connect: Entry | null;
@@ -39,7 +43,7 @@ interface CheckerState {
   /** The last `bindto`, unless keepalived rejected it. */
   source: { readonly statement: Statement; readonly address: Address } | null;
   sourcePort: Entry | null;
-  readonly more: Map<string, Entry>;
+  readonly more: KeyEntries;
   /** The value of the topology key that selects the check type. For example, the value of `script` is the command. */
   argument: Draft | null;
   sni: Entry | boolean;
@@ -48,22 +52,12 @@ interface CheckerState {
   readonly udp: UdpStatements;
 }
 
-export const CHECKERS = [
-  'TCP_CHECK',
-  'HTTP_GET',
-  'SSL_GET',
-  'MISC_CHECK',
-  'SMTP_CHECK',
-  'DNS_CHECK',
-  'PING_CHECK',
-  'UDP_CHECK',
-] as const;
-
 /** Converts one checker. HTTP_GET and SSL_GET produce one check per `url`. */
 export function parseChecker(statement: Statement, inherited: InheritedCheckSettings, notes: ImportNotes): Draft[] {
   const keyword = statement.words[0] ?? '';
+  const kind = CHECKERS.get(keyword) as KindName;
   const state: CheckerState = {
-    timing: keyword === 'SMTP_CHECK' ? { ...inherited.timing, timeout: inherited.timeoutAbove } : inherited.timing,
+    timing: { ...inherited.timing, ...(keyword === 'SMTP_CHECK' && { timeout: inherited.timeoutAbove }) },
     virtualhost: inherited.virtualhost,
     port: inherited.port,
     connect: null,
@@ -71,7 +65,7 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
     argument: null,
     source: null,
     sourcePort: null,
-    more: new Map(),
+    more: {},
     sni: false,
     user: inherited.scriptUser,
     urls: [],
@@ -79,12 +73,16 @@ export function parseChecker(statement: Statement, inherited: InheritedCheckSett
   };
   readBlock(
     getBlockStatements(statement),
-    { ...createCommonHandlers(state, notes), ...createKindHandlers(keyword, state, notes) },
+    {
+      ...createKeyHandlers(CHECK_KEYWORDS[kind], state.more, notes),
+      ...createCommonHandlers(state, notes),
+      ...createKindHandlers(keyword, state, notes),
+    },
     SKIPPED_IN_CHECKER,
     notes,
   );
-  const checks = buildKindEntries(keyword, statement, state, notes);
-  const hasPort = keyword !== 'PING_CHECK' && keyword !== 'MISC_CHECK';
+  const checks = buildKindEntries(kind, statement, state, notes);
+  const hasPort = usesPort(kind);
   if (hasPort && state.port === 0 && checks.length > 0)
     notes.add('lost', statement.at, formatStatement(statement), NO_PORT_REASON);
   dropUnusableSource(state, state.address ?? inherited.address, notes);
@@ -116,14 +114,9 @@ const CONNECT_FAMILY_REASON =
 const NO_PORT_REASON =
   'without a port in the real_server or connect_port, keepalived connects to port 0 and the check fails; the topology checks a port of the service, or the usual port';
 
-/** A repeated keyword replaces the earlier value. */
-function put(entries: Map<string, Entry>, found: Entry): void {
-  entries.set(found.key, found);
-}
-
 function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordHandlers {
   return {
-    ...createTimingHandlers(state, 'checker', notes),
+    ...createTimingHandlers(state.timing, 'checker', notes),
     connect_port: (statement) => {
       state.port = readInteger(statement, PORT, notes) ?? state.port;
     },
@@ -146,8 +139,8 @@ function createCommonHandlers(state: CheckerState, notes: ImportNotes): KeywordH
     },
     fwmark: (statement) => {
       const mark = readInteger(statement, { range: [0, UINT_MAX] }, notes);
-      if (mark === 0) state.more.delete('mark');
-      else if (mark !== undefined) put(state.more, entry('mark', mark, statement.at));
+      if (mark === 0) state.more['mark'] = undefined;
+      else if (mark !== undefined) state.more['mark'] = entry('mark', mark, statement.at);
     },
   };
 }
@@ -159,12 +152,12 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       virtualhost: (statement) => {
         state.virtualhost = parseVirtualHost(statement, notes);
       },
-      nb_get_retry: createTimingHandlers(state, 'checker', notes).retry,
+      nb_get_retry: createTimingHandlers(state.timing, 'checker', notes).retry,
     },
     SMTP_CHECK: {
       helo_name: (statement) => {
         const helo = readText('helo', hostName, statement, notes);
-        if (helo !== null) put(state.more, helo);
+        if (helo !== null) state.more['helo'] = helo;
       },
     },
     DNS_CHECK: {
@@ -177,7 +170,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       },
       type: (statement) => {
         const type = (statement.words[1] ?? '').toUpperCase();
-        if (/^(A|NS|CNAME|SOA|MX|TXT|AAAA)$/.test(type)) put(state.more, entry('type', type, statement.at));
+        if (/^(A|NS|CNAME|SOA|MX|TXT|AAAA)$/.test(type)) state.more['type'] = entry('type', type, statement.at);
         else if (!/^(RRSIG|DNSKEY)$/.test(type)) reportIgnored(statement, 'it does not know this type', notes);
         else notes.add('lost', statement.at, formatStatement(statement), 'lvsctl cannot query this type');
       },
@@ -186,8 +179,7 @@ function createKindHandlers(keyword: string, state: CheckerState, notes: ImportN
       misc_path: (statement) => {
         state.argument = parseCommand(statement, notes)?.run ?? null;
       },
-      misc_timeout: createScriptTimeoutHandler(state, notes),
-      misc_dynamic: ({ at }) => put(state.more, entry('sets_weight', true, at)),
+      misc_timeout: createScriptTimeoutHandler(state.timing, notes),
       user: ({ words, at }) => {
         state.user = parseUser(words.slice(1), at) ?? state.user;
       },
@@ -218,25 +210,22 @@ type CheckEntries = readonly (Entry | null)[];
  * the checker is converted to.
  */
 function buildKindEntries(
-  keyword: string,
+  kind: KindName,
   statement: Statement,
   state: CheckerState,
   notes: ImportNotes,
 ): CheckEntries[] {
   const { at } = statement;
   const { argument } = state;
-  const more = [...state.more.values()];
-  if (keyword === 'HTTP_GET' || keyword === 'SSL_GET') return buildUrlEntries(keyword, statement, state, notes);
-  if (keyword === 'TCP_CHECK') return [[entry('tcp', true, at), ...more]];
-  if (keyword === 'PING_CHECK') return [[entry('ping', true, at), ...more]];
-  if (keyword === 'SMTP_CHECK')
-    return [[entry('smtp', true, at), state.more.has('helo') ? null : entry('helo', DEFAULT_HELO, at), ...more]];
+  const more = Object.values(state.more).filter((found) => found !== undefined);
+  const withDefault = (key: string, value: string): Entry | null => (state.more[key] ? null : entry(key, value, at));
+  if (kind === 'http' || kind === 'https')
+    return buildUrlEntries(kind, statement, state, notes).map((url) => [...url, ...more]);
+  if (kind === 'smtp') return [[entry(kind, true, at), withDefault('helo', DEFAULT_HELO), ...more]];
   // keepalived queries the SOA record of the root zone by default (check_dns.c).
-  if (keyword === 'DNS_CHECK') {
-    const type = more.some(({ key }) => key === 'type') ? null : entry('type', 'SOA', at);
-    return [[entry('dns', argument ?? '.', at), type, ...more]];
-  }
-  if (keyword === 'UDP_CHECK') return [[...buildUdpEntries(state.udp, at, notes), ...more]];
+  if (kind === 'dns') return [[entry(kind, argument ?? '.', at), withDefault('type', 'SOA'), ...more]];
+  if (kind === 'udp') return [[...buildUdpEntries(state.udp, at, notes), ...more]];
+  if (kind !== 'script') return [[entry(kind, true, at), ...more]];
   if (argument === null) {
     notes.add('harmless', at, formatStatement(statement), 'the check has no misc_path, so keepalived ignores it too');
     return [];
@@ -246,7 +235,7 @@ function buildKindEntries(
 }
 
 function buildUrlEntries(
-  keyword: string,
+  kind: 'http' | 'https',
   statement: Statement,
   state: CheckerState,
   notes: ImportNotes,
@@ -257,7 +246,6 @@ function buildUrlEntries(
   if (urls.length === 0) reportIgnored(statement, 'the check has no url with a path', notes);
   const reason = `keepalived fetches one of the ${urls.length} urls in each interval, but lvsctl fetches all of them`;
   if (urls.length > 1) notes.add('decide', at, formatStatement(statement), reason);
-  const kind = keyword === 'SSL_GET' ? 'https' : 'http';
   const settings = { kind, virtualhost: state.virtualhost, sni: state.sni } as const;
-  return urls.map((url) => [...parseUrl(url, settings, notes), ...state.more.values()]);
+  return urls.map((url) => parseUrl(url, settings, notes));
 }

@@ -1,7 +1,10 @@
 /** Recognizes files that are not a keepalived.conf, so that the error can name their format. */
 
 const FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
-  [/^virtual6?[ \t]*=/m, 'an ldirectord configuration'],
+  [
+    /^virtual6?[ \t]*=/m,
+    'an ldirectord configuration; run ipvsadm -Sn on its active director, and import the output instead',
+  ],
   [/^\s*\S*ipvsadm -A -[tuf] /m, 'a shell script; import the output of ipvsadm -Sn instead'],
   [/^IP Virtual Server version/m, 'an IPVS table; import the output of ipvsadm -Sn instead'],
   [/^(?:frontend|backend|listen) \S+[ \t]*$/m, 'an HAProxy configuration'],
@@ -9,10 +12,9 @@ const FORMATS: readonly (readonly [pattern: RegExp, description: string])[] = [
   [/^directors:/m, 'an lvsctl topology'],
 ];
 
-/** Returns why a file that defines no instance and no service cannot be imported. */
-export function explainEmptyFile(text: string): string {
-  const format = FORMATS.find(([pattern]) => pattern.test(text))?.[1];
-  return `found no usable vrrp_instance or virtual_server${format === undefined ? '' : `; the file looks like ${format}`}`;
+/** Describes the format of a file that defines no instance and no service, or returns undefined if it is unknown. */
+export function findForeignFormat(text: string): string | undefined {
+  return FORMATS.find(([pattern]) => pattern.test(text))?.[1];
 }
 
 /** Returns the number of the first line that has Jinja or ERB syntax, or undefined. Comments are ignored. */

@@ -1,4 +1,5 @@
 /** Converts the forwarding method, the tunnel and the scheduler of a virtual_server. keepalived compares them with case. */
+import { SCHEDULERS } from '../../../../model/config/schema/scheduler.ts';
 import { type Draft, entry, map, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { PORT, reportIgnored, toInteger } from './numbers.ts';
@@ -35,11 +36,9 @@ export function isSameForwarding(one: Forwarding, other: Forwarding): boolean {
   return describe(one) === describe(other);
 }
 
-const SCHEDULER = /^(rr|wrr|lc|wlc|lblc|lblcr|sh|mh|dh|fo|ovf|sed|nq)$/;
-
 export function parseScheduler(statement: Statement, notes: ImportNotes): string | undefined {
   const [, name = ''] = statement.words;
-  if (SCHEDULER.test(name)) return name;
+  if (SCHEDULERS.some((known) => known === name)) return name;
   if (name !== 'twos') return reportIgnored(statement, 'it does not know this scheduler; its default is wlc', notes);
   notes.add(
     'lost',

@@ -1,6 +1,8 @@
 /** Converts the `global_defs { … }` blocks. */
 
 import { getFamily, isMulticast } from '../../../../model/address.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
 import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {
@@ -11,11 +13,11 @@ import {
   readBlock,
 } from './block-reader.ts';
 import { parseUser, SECURE_SCRIPT_USER } from './commands.ts';
-import { createGarpHandlers, type GarpSettings, inheritGarpSettings } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { createKeyHandlers, type KeyEntries, raiseZero } from './key-reader.ts';
 import { buildAlertsSection, createMailSwitchHandlers, isVrrpMailDefault, MAIL_KEYWORDS } from './mail-settings.ts';
-import { readInteger, readSwitch, reportIgnored } from './numbers.ts';
-import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-global-keywords.ts';
+import { readInteger, readSeconds, readSwitch, reportIgnored } from './numbers.ts';
+import { SKIPPED_IN_GLOBAL_DEFS } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { toSwitch } from './switches.ts';
 import { checkText } from './text-values.ts';
@@ -25,11 +27,11 @@ interface GlobalState {
   routerId: string | null;
   version: 2 | 3;
   isStrict: boolean;
-  answersLowerPriority: boolean;
   vmacPrefix: string | null;
   /** The `v3_checksum_as_v2` statement, if it is on. */
   plainChecksum: Statement | null;
-  garp: GarpSettings;
+  /** The defaults of the instances. */
+  readonly keys: KeyEntries;
   scriptUser: Entry;
   readonly multicastGroup: { 4: Entry | null; 6: Entry | null };
   /** The `lvs_sync_daemon` statement. It is converted later, because it may refer to an instance. */
@@ -57,10 +59,9 @@ export function parseGlobalDefs(
     routerId: null,
     version: 2,
     isStrict: false,
-    answersLowerPriority: true,
     vmacPrefix: null,
     plainChecksum: null,
-    garp: {},
+    keys: {},
     scriptUser,
     multicastGroup: { 4: null, 6: null },
     syncDaemon: null,
@@ -70,11 +71,13 @@ export function parseGlobalDefs(
   const others = settings.filter(({ words }) => !MAIL_KEYWORDS.includes(words[0] ?? ''));
   if (settings.some(({ words }) => words[0] === 'enable_script_security')) state.scriptUser = SECURE_SCRIPT_USER;
   readBlock(others, createHandlers(state, notes), SKIPPED_IN_GLOBAL_DEFS, notes);
+  const { 'garp.count': count, 'garp.again_after': delay } = state.keys;
   const ipvs = [...state.ipvs.values()];
   const ipvsSection = ipvs.length === 0 ? [] : [entry('ipvs', map(...ipvs), ipvs[0]?.at)];
   return {
     ...state,
-    garp: inheritGarpSettings(state.garp),
+    // The settings for a lower priority default to the global ones for a new MASTER, not to the instance's (vrrp.c).
+    keys: { 'garp.lower_priority.count': count && raiseZero(count), 'garp.lower_priority.after': delay, ...state.keys },
     mailsAboutVrrp: isVrrpMailDefault(settings),
     sections: [...ipvsSection, ...buildAlertsSection(settings, statements, notes)],
   };
@@ -110,9 +113,6 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
       if (toSwitch(statement) !== true) notes.add('lost', statement.at, formatStatement(statement), STRICT_REASON);
       state.isStrict = true;
     },
-    vrrp_lower_prio_no_advert: (statement) => {
-      state.answersLowerPriority = !(readSwitch(statement, notes) ?? !state.answersLowerPriority);
-    },
     v3_checksum_as_v2: (statement) => {
       state.plainChecksum = readSwitch(statement, notes) ? statement : null;
     },
@@ -134,14 +134,11 @@ function createHandlers(state: GlobalState, notes: ImportNotes): KeywordHandlers
     lvs_flush: setFlush('on_start'),
     lvs_flush_on_stop: setFlush('on_stop'),
     lvs_flush_onstop: setFlush('on_stop'),
-    ...createGarpHandlers(
-      'vrrp_garp_',
-      () => state.garp,
-      (garp) => {
-        state.garp = garp;
-      },
-      notes,
-    ),
+    ...createKeyHandlers(INSTANCE_KEYWORDS, state.keys, notes, 'vrrp_'),
+    vrrp_garp_interval: (statement) => {
+      const ms = readSeconds(statement, { range: [0, MAX_TIMER_SECONDS], supported: [0, 10] }, notes);
+      if (ms !== undefined) state.keys['garp.interval'] = entry('interval', formatDuration(ms), statement.at);
+    },
   };
 }
 

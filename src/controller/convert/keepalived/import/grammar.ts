@@ -4,6 +4,23 @@
  * explain them.
  */
 
+import {
+  CHECK_KEYWORDS,
+  CHECKERS,
+  INSTANCE_KEYWORDS,
+  REALSERVER_KEYWORDS,
+  SCRIPT_KEYWORDS,
+  SERVICE_KEYWORDS,
+  TIMING_KEYWORDS,
+} from '../../../../model/config/keywords/keepalived.ts';
+import type { Row } from '../../../../model/config/keywords/keyword-row.ts';
+import {
+  SKIPPED_IN_GLOBAL_DEFS,
+  SKIPPED_IN_INSTANCE,
+  SKIPPED_IN_VIRTUAL_SERVER,
+  type SkippedKeywords,
+} from './skipped-keywords.ts';
+
 /** Maps each keyword to the grammar of its block, to `list` for a block of free-form lines, or to null. */
 export type Grammar = ReadonlyMap<string, Grammar | 'list' | null>;
 
@@ -16,34 +33,26 @@ function define(keywords: string, lists = '', blocks: Readonly<Record<string, Gr
   ]);
 }
 
+/** Lists the keywords of a section that have a form in the table of keywords. A realserver has its own block. */
+function listKeywords({ keys }: Row): string {
+  return (keys ?? [])
+    .filter(({ key }) => key !== 'realservers')
+    .flatMap((row) => (row.form === undefined ? listKeywords(row) : row.keywords))
+    .join(' ');
+}
+
+const list = (skipped: SkippedKeywords): string => Object.keys(skipped).join(' ');
+
 const GLOBAL_DEFS = define(
-  `process_names process_name vrrp_process_name checker_process_name lvs_process_name bfd_process_name
-  use_symlink_paths set_supplementary_groups router_id lvs_id notification_email_from smtp_server smtp_helo_name
-  smtp_connect_timeout smtp_alert smtp_alert_vrrp smtp_alert_checker no_email_faults no_checker_emails
-  startup_script startup_script_timeout shutdown_script shutdown_script_timeout script_user enable_script_security
-  max_auto_priority min_auto_priority_delay checker_log_all_failures dynamic_interfaces default_interface
-  disable_local_igmp v3_checksum_as_v2 lvs_timeouts lvs_flush lvs_flush_on_stop lvs_flush_onstop lvs_sync_daemon
-  vrrp_mcast_group4 vrrp_mcast_group6 vrrp_garp_master_delay vrrp_garp_master_repeat vrrp_garp_master_refresh
+  `${list(SKIPPED_IN_GLOBAL_DEFS)} set_supplementary_groups router_id notification_email_from smtp_server
+  smtp_helo_name smtp_alert smtp_alert_vrrp smtp_alert_checker no_email_faults script_user disable_local_igmp
+  v3_checksum_as_v2 lvs_timeouts lvs_flush lvs_flush_on_stop lvs_flush_onstop lvs_sync_daemon vrrp_mcast_group4
+  vrrp_mcast_group6 vrrp_garp_master_delay vrrp_garp_master_repeat vrrp_garp_master_refresh
   vrrp_garp_master_refresh_repeat vrrp_garp_lower_prio_delay vrrp_garp_lower_prio_repeat vrrp_garp_interval
-  vrrp_gna_interval vrrp_min_garp vrrp_garp_extra_if vrrp_vmac_garp_intvl vrrp_down_timer_adverts
-  vrrp_lower_prio_no_advert vrrp_higher_prio_send_advert vrrp_owner_ignore_adverts vrrp_version vrrp_strict
-  vrrp_check_unicast_src vrrp_skip_check_adv_addr vrrp_startup_delay vrrp_delay_after_boot log_unknown_vrids
-  vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_ifindex nftables_counters nftables_ipvs
-  nftables_ipvs_priority nftables_ipvs_start_fwmark vmac_prefix vmac_addr_prefix
-  vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_cpu_affinity vrrp_rlimit_rttime vrrp_rlimit_rtime
-  checker_priority checker_no_swap checker_rt_priority checker_cpu_affinity checker_rlimit_rttime checker_rlimit_rtime
-  bfd_priority bfd_no_swap bfd_rt_priority bfd_cpu_affinity bfd_rlimit_rttime bfd_rlimit_rtime
-  notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script
-  vrrp_notify_priority_changes fifo_write_vrrp_states_on_reload rs_init_notifies
-  snmp_socket enable_traps enable_snmp_vrrp enable_snmp_keepalived enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3
-  enable_snmp_checker snmp_vs_stats_update_interval snmp_rs_stats_update_interval enable_dbus dbus_service_name
-  dbus_no_interface_name vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier
-  vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs
-  vrrp_netlink_monitor_rcv_bufs_force process_monitor_rcv_bufs process_monitor_rcv_bufs_force lvs_netlink_cmd_rcv_bufs
-  lvs_netlink_cmd_rcv_bufs_force lvs_netlink_monitor_rcv_bufs lvs_netlink_monitor_rcv_bufs_force
-  umask random_seed reload_check_config reload_time_file reload_repeat reload_file include_check config_save_dir
-  tmp_config_directory data_use_instance json_version iproute_usr_dir iproute_etc_dir state_dump_file stats_dump_file
-  json_dump_file`,
+  vrrp_min_garp vrrp_garp_extra_if vrrp_vmac_garp_intvl vrrp_down_timer_adverts vrrp_lower_prio_no_advert
+  vrrp_owner_ignore_adverts vrrp_version vrrp_strict nftables_ipvs nftables_ipvs_priority nftables_ipvs_start_fwmark
+  vmac_prefix vmac_addr_prefix vrrp_notify_priority_changes fifo_write_vrrp_states_on_reload rs_init_notifies
+  reload_time_file reload_repeat iproute_usr_dir iproute_etc_dir`,
   'notification_email',
 );
 
@@ -51,14 +60,10 @@ const NOTIFY = 'notify notify_master notify_backup notify_fault notify_stop noti
 const TRACKERS = 'track_interface track_script track_file track_process track_bfd';
 
 const INSTANCE = define(
-  `${NOTIFY} notify_deleted notify_master_rx_lower_pri state interface vrf virtual_router_id version priority advert_int
-  use_vmac use_vmac_addr vmac_xmit_base use_ipvlan unicast_fault_no_peer check_unicast_src old_unicast_checksum
-  native_ipv6 dont_track_primary mcast_src_ip unicast_src_ip mcast_dst_ip track_src_ip unicast_ttl no_virtual_ipaddress
-  promote_secondaries linkbeat_use_polling v3_checksum_as_v2 accept no_accept skip_check_adv_addr strict_mode preempt
-  nopreempt preempt_delay debug lvs_sync_daemon_interface garp_master_delay garp_master_refresh garp_master_repeat
-  garp_master_refresh_repeat garp_lower_prio_delay garp_lower_prio_repeat garp_extra_if vmac_garp_intvl
-  down_timer_adverts timer_expired_backup thread_timer_expired lower_prio_no_advert higher_prio_send_advert
-  owner_ignore_adverts kernel_rx_buf_size`,
+  `${list(SKIPPED_IN_INSTANCE)} ${NOTIFY} notify_master_rx_lower_pri state interface vrf virtual_router_id version
+  priority advert_int use_vmac vmac_xmit_base mcast_src_ip unicast_src_ip mcast_dst_ip no_virtual_ipaddress
+  v3_checksum_as_v2 accept strict_mode preempt nopreempt preempt_delay lvs_sync_daemon_interface garp_extra_if
+  vmac_garp_intvl timer_expired_backup thread_timer_expired owner_ignore_adverts ${listKeywords(INSTANCE_KEYWORDS)}`,
   `${TRACKERS} unicast_peer virtual_ipaddress virtual_ipaddress_excluded virtual_routes virtual_rules`,
   {
     authentication: define('auth_type auth_pass'),
@@ -66,8 +71,8 @@ const INSTANCE = define(
   },
 );
 
-const TIMING = 'retry delay_before_retry warmup delay_loop alpha nb_get_retry';
-const CONNECTION = `${TIMING} log_all_failures connect_ip connect_port bindto bind_port bind_if connect_timeout fwmark`;
+const TIMING = `${listKeywords(TIMING_KEYWORDS)} alpha`;
+const CONNECTION = `${TIMING} log_all_failures connect_ip connect_port bindto bind_port bind_if fwmark`;
 
 const HTTP_CHECKER = define(
   `${CONNECTION} virtualhost http_protocol enable_sni sni_name fast_recovery tls_compliant`,
@@ -78,27 +83,27 @@ const HTTP_CHECKER = define(
   },
 );
 
-const SERVER = `${TIMING} connect_timeout weight lvs_method inhibit_on_failure smtp_alert virtualhost snmp_name`;
+const SERVER = `${TIMING} weight lvs_method inhibit_on_failure smtp_alert virtualhost snmp_name`;
 
-const REAL_SERVER = define(`${SERVER} uthreshold lthreshold notify_up notify_down connect_port`, '', {
-  TCP_CHECK: define(CONNECTION),
-  PING_CHECK: define(CONNECTION),
+const REAL_SERVER = define(`${SERVER} ${listKeywords(REALSERVER_KEYWORDS)} notify_up notify_down connect_port`, '', {
+  ...Object.fromEntries(
+    [...CHECKERS].map(([keyword, kind]) => [keyword, define(`${CONNECTION} ${listKeywords(CHECK_KEYWORDS[kind])}`)]),
+  ),
   HTTP_GET: HTTP_CHECKER,
   SSL_GET: HTTP_CHECKER,
   SMTP_CHECK: define(`${CONNECTION} helo_name`, '', { host: define(CONNECTION) }),
   DNS_CHECK: define(`${CONNECTION} type name`),
   UDP_CHECK: define(`${CONNECTION} payload require_reply min_reply_length max_reply_length`),
-  MISC_CHECK: define(`${TIMING} log_all_failures misc_path misc_timeout misc_dynamic user`),
+  MISC_CHECK: define(`${TIMING.replace('connect_timeout', '')} log_all_failures misc_path misc_timeout user
+    ${listKeywords(CHECK_KEYWORDS.script)}`),
   FILE_CHECK: define('track_file weight'),
   BFD_CHECK: define('name alpha'),
 });
 
-export const FORK_KEYWORDS = 'laddr_group_name syn_proxy est_timeout establish_timeout vip_bind_dev';
-
 const VIRTUAL_SERVER = define(
-  `${SERVER} ${FORK_KEYWORDS} ip_family lb_algo lvs_sched lb_kind hashed ops flag-1 flag-2 flag-3 sh-port sh-fallback
-  mh-port mh-fallback persistence_engine persistence_timeout persistence_granularity protocol ha_suspend omega
-  quorum_up quorum_down quorum hysteresis sorry_server sorry_server_inhibit sorry_server_lvs_method nat_mask`,
+  `${SERVER} ${list(SKIPPED_IN_VIRTUAL_SERVER)} ${listKeywords(SERVICE_KEYWORDS)} ip_family lb_algo lvs_sched lb_kind
+  flag-1 flag-2 sh-port sh-fallback mh-port mh-fallback persistence_timeout persistence_granularity protocol ha_suspend
+  quorum_up quorum_down hysteresis sorry_server sorry_server_inhibit sorry_server_lvs_method`,
   '',
   { real_server: REAL_SERVER },
 );
@@ -113,7 +118,7 @@ export const VRRP_GRAMMAR = define(
     global_defs: GLOBAL_DEFS,
     vrrp_instance: INSTANCE,
     vrrp_sync_group: define(`${NOTIFY} global_tracking sync_group_tracking_weight`, `${TRACKERS} group`),
-    vrrp_script: define('script interval timeout weight rise fall user init_fail debug'),
+    vrrp_script: define(`script weight user debug ${listKeywords(SCRIPT_KEYWORDS)}`),
     vrrp_track_process: define(
       'process param_match weight quorum quorum_max delay terminate_delay fork_delay full_command',
     ),
@@ -131,3 +136,21 @@ export const CHECKER_GRAMMAR = define('', 'virtual_server_group local_address_gr
   virtual_server: VIRTUAL_SERVER,
   SSL: define('password ca certificate key'),
 });
+
+const WITH_VALUE = `smtp_server smtp_connect_timeout vrrp_mcast_group4 vrrp_mcast_group6 vrrp_version vmac_prefix vrf
+  notify notify_master notify_backup notify_fault notify_stop notify_master_rx_lower_pri notify_up notify_down state
+  interface virtual_router_id version priority advert_int mcast_src_ip unicast_src_ip mcast_dst_ip unicast_ttl auth_type
+  auth_pass preempt_delay lvs_sync_daemon_interface interval timeout weight rise fall user process quorum quorum_max
+  delay terminate_delay fork_delay retry delay_before_retry warmup delay_loop connect_timeout lvs_method
+  ip_family lb_algo lvs_sched lb_kind persistence_engine persistence_granularity protocol quorum_up quorum_down path
+  hysteresis sorry_server uthreshold lthreshold connect_ip bindto bind_port bind_if fwmark digest type name
+  min_reply_length max_reply_length misc_timeout`.split(/\s+/);
+
+/** Whether keepalived 2.2.7 exits if the keyword has no value in this block. */
+export function needsValue(block: string, keyword: string): boolean {
+  if (/^(\w*track_(process|file)|FILE_CHECK) weight$|^MISC_CHECK user$|^BFD_CHECK/.test(`${block} ${keyword}`))
+    return false;
+  if (keyword === 'nb_get_retry') return /^(HTTP|SSL)_GET$/.test(block);
+  if (keyword === 'connect_port') return block !== 'real_server';
+  return WITH_VALUE.includes(keyword) || /^(vrrp_)?garp_(master|lower_prio|interval)/.test(keyword);
+}

@@ -1,4 +1,5 @@
 /** Converts the keepalived.conf files of a cluster into a topology, with notes on everything that needs attention. */
+
 import type { Config } from '../../../../model/config/config.ts';
 import { type Draft, type Entry, map, replaceEntries } from '../../editable-yaml-tree.ts';
 import { compareIpvsTables } from '../../ipvsadm/compare-tables.ts';
@@ -6,7 +7,7 @@ import { isIpvsadmRules } from '../../ipvsadm/parse-rules.ts';
 import { type DirectorHost, selectOwnAddresses } from './director-host.ts';
 import { type DirectorSource, type ParsedDirector, parseDirector } from './director-source.ts';
 import type { DirectorAddress } from './directors-section.ts';
-import { explainEmptyFile } from './foreign-formats.ts';
+import { findForeignFormat } from './foreign-formats.ts';
 import { type ImportNote, ImportNotes } from './import-notes.ts';
 import type { KeepalivedConfig } from './keepalived-config.ts';
 import { addMarkedListeners } from './marked-listeners.ts';
@@ -140,8 +141,13 @@ function getStem({ name }: SourceFile): string {
 
 function requireContent({ conf, rules }: DirectorSource, found: KeepalivedConfig, notes: ImportNotes): void {
   const file = conf ?? rules[0];
-  if (file === undefined || found.instances.length + found.services.length > 0 || notes.hasErrors) return;
-  const reason = conf === null ? 'found no service with a realserver' : explainEmptyFile(conf.text);
+  if (file === undefined || found.instances.length + found.services.length > 0) return;
+  const format = conf === null ? undefined : findForeignFormat(conf.text);
+  // The notes on the lines of another program's file would only mislead.
+  if (format !== undefined) notes.discard(file.name);
+  else if (notes.hasErrors) return;
+  const missing = conf === null ? 'service with a realserver' : 'usable vrrp_instance or virtual_server';
+  const reason = `found no ${missing}${format === undefined ? '' : `; the file looks like ${format}`}`;
   notes.add('wrong', { file: file.name, line: 1 }, 'this file', reason);
 }
 

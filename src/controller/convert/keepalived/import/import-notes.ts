@@ -26,7 +26,7 @@ export interface ImportNote {
 
 /** Collects notes during an import. */
 export class ImportNotes {
-  readonly #all: ImportNote[] = [];
+  #all: ImportNote[] = [];
 
   /** The notes without duplicates, sorted by file and line. */
   get all(): readonly ImportNote[] {
@@ -38,6 +38,10 @@ export class ImportNotes {
 
   get hasErrors(): boolean {
     return this.#all.some(({ kind }) => kind === 'wrong');
+  }
+
+  discard(file: string): void {
+    this.#all = this.#all.filter(({ at }) => at.file !== file);
   }
 
   addOpenQuestion(at: Origin, path: string, why: string): void {

@@ -1,7 +1,7 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
-
+import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import type { HostAddress } from '../../../host/facts/network.ts';
-import type { Entry } from '../../editable-yaml-tree.ts';
+import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { readBlock } from './block-reader.ts';
 import { parseGlobalDefs } from './global-defs-block.ts';
@@ -9,10 +9,10 @@ import { ImportNotes } from './import-notes.ts';
 import { buildServices, type KeepalivedService } from './keepalived-service.ts';
 import { parseServerGroup } from './listen-addresses.ts';
 import { buildAlertEntry } from './mail-settings.ts';
-import { SKIPPED_AT_TOP_LEVEL } from './skipped-global-keywords.ts';
+import { PORT, readInteger, reportIgnored } from './numbers.ts';
+import { SKIPPED_AT_TOP_LEVEL } from './skipped-keywords.ts';
 import { applySslBlock } from './ssl-block.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
-import { buildSyncSection } from './sync-daemon.ts';
 import { type KeepalivedSyncGroup, parseSyncGroup } from './sync-group-block.ts';
 import { applyGroupRules, claimMembers } from './sync-group-rules.ts';
 import type { ScriptsByName, TrackerDefinitions } from './track-blocks.ts';
@@ -161,4 +161,62 @@ function selectTrackedScripts(
         'no instance makes use of the script, so keepalived does not run it',
       );
   return parts.filter(({ key }) => tracked.has(key));
+}
+
+const SYNC_ID: NumberRule = { range: [0, 255], isStrict: true };
+
+const ONE_SYNC_DAEMON = 'it uses lvs_sync_daemon, or else the first lvs_sync_daemon_interface';
+
+const NUMERIC_OPTIONS = new Map<string, NumberRule>([
+  ['id', SYNC_ID],
+  ['maxlen', { range: [1, 65_507], supported: [24, 65_507], isStrict: true }],
+  ['port', { ...PORT, isStrict: true }],
+  ['ttl', { range: [1, 255], isStrict: true }],
+]);
+
+/**
+ * Converts `lvs_sync_daemon INTERFACE [[inst] INSTANCE] [id N] …`, or the older `lvs_sync_daemon_interface` of an
+ * instance. Without `id`, the sync ID is the VRID of the instance that the line names. Otherwise it is 0, also with
+ * `lvs_sync_daemon_interface` (vrrp_complete_init).
+ */
+function buildSyncSection(
+  syncDaemon: Statement | null,
+  instances: readonly KeepalivedInstance[],
+  notes: ImportNotes,
+): Entry[] {
+  const all = [syncDaemon, ...instances.map(({ syncInterface }) => syncInterface)].filter((found) => found !== null);
+  const [statement, ...ignored] = all;
+  if (statement === undefined) return [];
+  for (const other of ignored) reportIgnored(other, ONE_SYNC_DAEMON, notes);
+  const { words, at } = statement;
+  const { instanceName, options } = parseOptions(statement, notes);
+  const instance = instances.find(({ name }) => name === instanceName);
+  if (instanceName !== undefined && instance === undefined)
+    return reportIgnored(statement, `no vrrp_instance is named ${instanceName}; connection sync is off`, notes) ?? [];
+  const parts = new Map([['id', entry('id', instance?.vrid ?? 0, at)], ...options]);
+  return [entry('sync', map(entry('interface', words[1] ?? '', at), ...parts.values()), at)];
+}
+
+function parseOptions(
+  statement: Statement,
+  notes: ImportNotes,
+): { readonly instanceName: string | undefined; readonly options: ReadonlyMap<string, Entry> } {
+  const { words, at } = statement;
+  const options = new Map<string, Entry>();
+  const put = (key: string, found: string | number | undefined): void => {
+    if (found !== undefined) options.set(key, entry(key, found, at));
+  };
+  let instanceName: string | undefined;
+  for (let index = 2; index < words.length; index++) {
+    const word = words[index] ?? '';
+    const rule = NUMERIC_OPTIONS.get(word);
+    if (rule !== undefined) put(word, readInteger(statement, rule, notes, ++index));
+    else if (word === 'group') put(word, words[++index]);
+    else if (word === 'inst') instanceName = [instanceName, words[++index]].find((name) => name !== undefined);
+    else if (index === 2) instanceName = word;
+    // Older releases of keepalived took the ID as a third argument.
+    else if (index === 3) put('id', readInteger(statement, SYNC_ID, notes, index));
+    else notes.add('decide', at, `lvs_sync_daemon ${word}`, 'keepalived also ignores this unknown option');
+  }
+  return { instanceName, options };
 }

@@ -2,8 +2,9 @@
  * Builds the services that keepalived creates in the kernel. One virtual_server can give several services, and several
  * blocks can add their realservers to one.
  */
+
 import { type Address, type Family, formatEndpoint, getFamily } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
+import { areDraftsEqual, type Draft, type Entry, entry, list, map, type Origin } from '../../editable-yaml-tree.ts';
 import { chooseServiceName } from '../service-name.ts';
 import { buildDestinations, type KeepalivedDestination } from './destinations.ts';
 import { formatOrigin, type ImportNotes } from './import-notes.ts';
@@ -104,7 +105,7 @@ function buildService(
     ...(forwarding.mode === 'tun' && forwarding.tunnel ? [entry('tunnel', forwarding.tunnel, forwarding.at)] : []),
     ...buildSchedulerEntry(first.scheduler, destinations, notes),
     ...first.scheduling,
-    ...(shared === null ? [] : [entry('checks', toDraftList(shared, at), at)]),
+    ...(shared === null ? [] : [entry('checks', list(shared.map((draft) => ({ draft, at }))), at)]),
     ...buildFailurePolicy(destinations, first.scheduler, at, notes),
     ...(quorum.length > 0 ? [entry('quorum', map(...quorum), at)] : []),
     ...buildSorryEntry(
@@ -175,14 +176,10 @@ function buildSuspendEntry({ first, listeners }: ServicePlan, vips: ReadonlySet<
   return [];
 }
 
-function toDraftList(drafts: readonly Draft[], at: Origin): Draft {
-  return { kind: 'list', items: drafts.map((draft) => ({ draft, at })) };
-}
-
 /** Returns the health checks that all realservers share, or null if they have different checks or none. */
 function findSharedChecks(destinations: readonly KeepalivedDestination[]): readonly Draft[] | null {
   const [first] = destinations;
   if (first === undefined || first.checks.length === 0) return null;
-  const list = (destination: KeepalivedDestination): Draft => toDraftList(destination.checks, destination.at);
-  return destinations.every((destination) => areDraftsEqual(list(destination), list(first))) ? first.checks : null;
+  const toList = ({ checks, at }: KeepalivedDestination): Draft => list(checks.map((draft) => ({ draft, at })));
+  return destinations.every((destination) => areDraftsEqual(toList(destination), toList(first))) ? first.checks : null;
 }

@@ -11,9 +11,10 @@ import {
   getFamily,
   parseAddress,
 } from '../../../../model/address.ts';
+import { UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
 import { getBlockStatements, toAddress } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { reportIgnored, toInteger, toPort, UINT_MAX } from './numbers.ts';
+import { reportIgnored, toInteger, toPort } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedListener {

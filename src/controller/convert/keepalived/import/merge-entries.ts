@@ -1,5 +1,5 @@
 /** Merges the settings that several directors have for the same script, instance, sync group or service. */
-import { PER_DIRECTOR_KEYS, type PerDirectorSection } from '../../../../model/config/schema/per-director.ts';
+import { PER_DIRECTOR_KEYS, type PerDirectorSection } from '../../../../model/config/schema/topology.ts';
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { formatOrigin, type ImportNotes } from './import-notes.ts';
 

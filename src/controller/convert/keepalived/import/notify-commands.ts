@@ -1,4 +1,5 @@
 /** Collects the notify commands of a VRRP instance, a sync group or a service. */
+import { NOTIFY_COMMANDS } from '../../../../model/config/keywords/keepalived.ts';
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, type KeywordHandlers } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, ROOT_OWNER, switchToOwner } from './commands.ts';
@@ -60,23 +61,10 @@ export class NotifyCommands {
 
 const REPEATED_REASON = 'the keyword is repeated; keepalived also uses only the first command';
 
-/** Maps each keyword to its key in `notify`. */
-export const NOTIFY_KEYS: Readonly<Record<string, string>> = {
-  notify_master: 'master',
-  notify_backup: 'backup',
-  notify_fault: 'fault',
-  notify_stop: 'stop',
-  notify: 'any',
-  notify_master_rx_lower_pri: 'lower_priority',
-};
-
 /** Returns the handlers for the notify keywords of a `vrrp_instance` or a `vrrp_sync_group`. */
 export function createNotifyHandlers(commands: NotifyCommands): KeywordHandlers {
   return Object.fromEntries(
-    Object.entries(NOTIFY_KEYS).map(([keyword, key]) => [
-      keyword,
-      (statement: Statement) => commands.add(key, statement),
-    ]),
+    NOTIFY_COMMANDS.map(({ keyword, key }) => [keyword, (statement: Statement) => commands.add(key, statement)]),
   );
 }
 

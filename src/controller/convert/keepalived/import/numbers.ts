@@ -2,28 +2,12 @@
  * Reads numbers and switches as keepalived does (lib/parser.c). Most keywords accept a number that is followed by other
  * characters, and all of them ignore a number outside their range.
  */
+import { INT_MAX, type NumberRule, type Range } from '../../../../model/config/keywords/keyword-row.ts';
 import { formatDuration } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { toSwitch } from './switches.ts';
 
-type Range = readonly [min: number, max: number];
-
-export interface NumberRule {
-  /** The values that keepalived accepts. */
-  readonly range: Range;
-  /** The values that the topology accepts, if these are fewer. */
-  readonly supported?: Range;
-  /** Set if keepalived rejects other characters after the number. */
-  readonly isStrict?: true;
-  /** What keepalived uses in place of an invalid number. Without it, an earlier value stays. */
-  readonly fallback?: number;
-}
-
-export const INT_MAX = 2 ** 31 - 1;
-export const UINT_MAX = 2 ** 32 - 1;
-/** Many of keepalived's timers hold microseconds in 32 bits. */
-export const MAX_TIMER_SECONDS = 4294;
 export const PORT: NumberRule = { range: [1, 65_535] };
 
 /** Returns the number that keepalived reads from a word, or undefined if it rejects the word. */

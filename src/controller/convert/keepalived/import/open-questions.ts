@@ -2,13 +2,13 @@
  * Validates an imported topology. Nothing is removed to make it valid. Each validation error becomes an open question,
  * which is a comment in the topology and an import note. `lvsctl apply` refuses the topology until it is valid.
  */
+
 import type { Config } from '../../../../model/config/config.ts';
 import { loadTopology } from '../../../../model/config/load-topology.ts';
 import type { Problem } from '../../../../model/config/validation-problem.ts';
 import { type Draft, type Entry, findItemsOnPath, type Item, replaceEntries } from '../../editable-yaml-tree.ts';
 import { formatYaml } from '../../format-yaml.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { askOnce } from './repeated-questions.ts';
 
 export interface ImportedTopology {
   readonly text: string;
@@ -52,4 +52,42 @@ function askAbout(
 function appendComments(found: Entry, lines: readonly string[]): Entry {
   if (lines.length === 0) return found;
   return { ...found, comment: [...(found.comment === null ? [] : [found.comment]), ...lines].join('\n') };
+}
+
+function askOnce(draft: Draft): Draft {
+  const entries = listEntries(draft);
+  const places = Map.groupBy(
+    entries.flatMap((found) =>
+      splitComment(found)
+        .filter(isOptional)
+        .map((question) => ({ question, found })),
+    ),
+    ({ question }) => question,
+  );
+  return replaceEntries(draft, (found) => {
+    const kept = splitComment(found).flatMap((part) => {
+      const [first, ...others] = places.get(part) ?? [];
+      if (first === undefined) return part;
+      if (first.found !== found) return [];
+      // A question about all hosts already says so. A repeated key needs a reminder.
+      const isSameKey = others.length > 0 && others.every((other) => other.found.key === found.key);
+      return isSameKey ? `${part}\nThis also applies to \`${found.key}\` further down.` : part;
+    });
+    return { ...found, comment: kept.length === 0 ? null : kept.join('\n') };
+  });
+}
+
+function isOptional(part: string): boolean {
+  return part.startsWith('DECIDE: ');
+}
+
+function splitComment({ comment }: Entry): string[] {
+  return comment?.split(/\n(?=DECIDE)/) ?? [];
+}
+
+/** Lists all entries in the order of the file. */
+function listEntries(draft: Draft): Entry[] {
+  if (draft.kind === 'value') return [];
+  if (draft.kind === 'list') return draft.items.flatMap((item) => listEntries(item.draft));
+  return draft.entries.flatMap((found) => [found, ...listEntries(found.draft)]);
 }

@@ -108,6 +108,7 @@ class Preprocessor {
       const line = removeComment(raw);
       // Only a file from a director can have this replacement character; the reader of local files refuses them.
       if (line?.includes('\uFFFD')) this.#notes.add('lost', at, 'this line', NOT_UTF8_REASON);
+      if (line && isCutInValue(raw, line)) this.#notes.add('decide', at, quoteKeyword(line), CUT_REASON);
       if (line === undefined) this.#reject(raw, at, 'missing closing quote');
       else if (line === '') this.#countLine(at);
       else this.#expand(line, { at, includeDepth, nesting: 0, copies: 1 });
@@ -214,13 +215,24 @@ class Preprocessor {
     else this.#notes.add('lost', at, `include ${pattern}`, NO_MATCH_REASON);
   }
 
-  /** Quotes only the first word, because the rest of the line may be a password. */
   #reject(line: string, at: Origin, reason: string): void {
-    this.#notes.add('wrong', at, `${/[^\s="]+/.exec(line)?.[0] ?? ''} …`, reason);
+    this.#notes.add('wrong', at, quoteKeyword(line), reason);
   }
 }
 
+/** Quotes only the first word, because the rest of the line may be a password. */
+function quoteKeyword(line: string): string {
+  return `${/[^\s="]+/.exec(line)?.[0] ?? ''} …`;
+}
+
+/** Whether the comment starts within a word after the keyword, so that the author probably meant it as text. */
+function isCutInValue(raw: string, line: string): boolean {
+  return /\s/.test(line) && /^[#!](?!\s+\S)/.test(raw.trimStart().slice(line.length));
+}
+
 const NOT_UTF8_REASON = 'the line is not UTF-8, so some of its characters are lost; correct the value in the topology';
+
+const CUT_REASON = 'keepalived cuts the value at its # or !, which starts a comment; use only the part before it';
 
 const NO_MATCH_REASON =
   'no file matches; if the director has such files, copy them here and write the pattern relative to this file';

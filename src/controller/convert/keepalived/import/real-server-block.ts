@@ -1,12 +1,16 @@
 /** Reads the `real_server … { … }` blocks of a virtual_server. */
+
 import { type Address, type Family, getFamily } from '../../../../model/address.ts';
-import { type Draft, type Entry, entry } from '../../editable-yaml-tree.ts';
+import { CHECKERS, REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { INT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { type Draft, type Entry, toPlainValue } from '../../editable-yaml-tree.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock, toAddress } from './block-reader.ts';
-import { createTimingHandlers, type Timing } from './check-timing.ts';
-import { CHECKERS, parseChecker } from './checker-block.ts';
+import { createTimingHandlers } from './check-timing.ts';
+import { parseChecker } from './checker-block.ts';
 import { type Forwarding, parseForwarding } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { INT_MAX, type NumberRule, readInteger, readSwitch, reportIgnored, toPort, UINT_MAX } from './numbers.ts';
+import { createKeyHandlers, type KeyEntries, nestEntries } from './key-reader.ts';
+import { readInteger, readSwitch, reportIgnored, toPort } from './numbers.ts';
 import { SKIPPED_IN_REAL_SERVER } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { parseVirtualHost } from './url-block.ts';
@@ -18,7 +22,8 @@ export interface RealServer {
   readonly port: number;
   readonly forwarding: Forwarding;
   readonly weight: number;
-  readonly thresholds: readonly Entry[];
+  /** The entries of the plain keys. */
+  readonly keys: readonly Entry[];
   /** The checks. Each states its port, if it has one. */
   readonly checks: readonly Draft[];
   readonly policy: RealServerPolicy;
@@ -38,12 +43,12 @@ export interface RealServerPolicy {
 export interface ServerStatement {
   readonly statement: Statement;
   readonly forwarding: Forwarding | null;
-  readonly timing: Timing;
+  readonly timing: KeyEntries;
 }
 
 /** The settings that a real_server inherits from its virtual_server. */
 interface ParentService {
-  readonly timing: Timing;
+  readonly timing: KeyEntries;
   readonly virtualhost: Entry | null;
   readonly forwarding: Forwarding;
   readonly family: Family | null;
@@ -54,17 +59,16 @@ interface ParentService {
 }
 
 interface ServerState {
-  timing: Timing;
+  readonly timing: KeyEntries;
   virtualhost: Entry | null;
   forwarding: Forwarding | null;
   weight: number;
   policy: RealServerPolicy;
-  readonly thresholds: { upper: number; lower: number };
+  readonly keys: KeyEntries;
   readonly checkers: { readonly statement: Statement; readonly timeoutAbove: Entry | undefined }[];
 }
 
 export const SUPPORTED_WEIGHTS = [0, 65_535] as const;
-const THRESHOLD: NumberRule = { range: [0, UINT_MAX], supported: [0, INT_MAX] };
 
 /** Returns the realservers that keepalived keeps. */
 export function parseRealServers(
@@ -123,8 +127,8 @@ function buildSettings(
     .flatMap((check) => (check.kind === 'map' ? check.entries : []))
     .filter(({ key }) => key === 'sets_weight');
   if (second?.at != null) notes.add('lost', second.at, 'misc_dynamic', SEVERAL_WEIGHTS_REASON);
-  const thresholds = buildThresholds(server, state, notes);
-  return { forwarding: state.forwarding ?? service.forwarding, weight, thresholds, checks, policy };
+  const keys = buildKeyEntries(server, state, notes);
+  return { forwarding: state.forwarding ?? service.forwarding, weight, keys, checks, policy };
 }
 
 const OTHER_FAMILY_REASON = 'keepalived also skips this realserver, because the service has the other address family';
@@ -133,36 +137,31 @@ const NOTIFY_UP_REASON = 'lvsctl also runs this command for the first successful
 const SEVERAL_WEIGHTS_REASON =
   'keepalived adds up the weight changes of several checks, but lvsctl uses the lowest weight; combine the scripts into one';
 
-function buildThresholds(
-  server: Statement,
-  { thresholds: { upper, lower } }: ServerState,
-  notes: ImportNotes,
-): Entry[] {
-  const isValid = lower === 0 || lower < upper;
+function buildKeyEntries({ at }: Statement, { keys }: ServerState, notes: ImportNotes): Entry[] {
+  const entries = nestEntries(REALSERVER_KEYWORDS, keys).filter(({ draft }) => toPlainValue(draft) !== 0);
+  const [upper = 0, lower = 0] = [keys['upper_threshold'], keys['lower_threshold']].map(
+    (found) => found && Number(toPlainValue(found.draft)),
+  );
+  if (lower === 0 || lower < upper) return entries;
   // ip_vs_add_dest rejects a lower threshold above the upper one.
   const cause =
     lower > upper
       ? 'the kernel rejects this realserver, because its lthreshold is above uthreshold'
       : 'lvsctl needs an lthreshold below uthreshold';
-  if (!isValid)
-    notes.add('lost', server.at, `lthreshold ${lower}`, `${cause}; the topology has no \`lower_threshold\``);
-  return [
-    ...(upper > 0 ? [entry('upper_threshold', upper, server.at)] : []),
-    ...(lower > 0 && isValid ? [entry('lower_threshold', lower, server.at)] : []),
-  ];
+  notes.add('lost', at, `lthreshold ${lower}`, `${cause}; the topology has no \`lower_threshold\``);
+  return entries.filter(({ key }) => key !== 'lower_threshold');
 }
 
 function readServerBlock(server: ServerStatement, service: ParentService, notes: ImportNotes): ServerState {
   const { virtualhost, weight, startsDown, quiesces } = service;
   const policy = { startsDown, quiesces, notifyUp: null, notifyDown: null };
-  const thresholds = { upper: 0, lower: 0 };
   const state: ServerState = {
     timing: {},
     virtualhost,
     forwarding: server.forwarding,
     weight,
     policy,
-    thresholds,
+    keys: {},
     checkers: [],
   };
   const setSwitch = (key: 'startsDown' | 'quiesces') => (line: Statement) => {
@@ -172,22 +171,18 @@ function readServerBlock(server: ServerStatement, service: ParentService, notes:
     if (state.policy[key] === null) state.policy = { ...state.policy, [key]: line };
     else reportIgnored(line, 'it uses only the first command', notes);
   };
-  const setThreshold = (key: 'upper' | 'lower') => (line: Statement) => {
-    thresholds[key] = readInteger(line, THRESHOLD, notes) ?? thresholds[key];
-  };
   const addChecker = (statement: Statement): void =>
-    void state.checkers.push({ statement, timeoutAbove: state.timing.timeout ?? server.timing.timeout });
+    void state.checkers.push({ statement, timeoutAbove: state.timing['timeout'] ?? server.timing['timeout'] });
   const handlers: KeywordHandlers = {
-    ...createTimingHandlers(state, 'server', notes),
-    ...Object.fromEntries(CHECKERS.map((keyword) => [keyword, addChecker])),
+    ...createKeyHandlers(REALSERVER_KEYWORDS, state.keys, notes),
+    ...createTimingHandlers(state.timing, 'server', notes),
+    ...Object.fromEntries([...CHECKERS.keys()].map((keyword) => [keyword, addChecker])),
     weight: (line) => {
       state.weight = readInteger(line, { range: [0, INT_MAX], supported: SUPPORTED_WEIGHTS }, notes) ?? state.weight;
     },
     lvs_method: (line) => {
       state.forwarding = parseForwarding(line, state.forwarding, notes);
     },
-    uthreshold: setThreshold('upper'),
-    lthreshold: setThreshold('lower'),
     virtualhost: (line) => {
       state.virtualhost = parseVirtualHost(line, notes);
     },

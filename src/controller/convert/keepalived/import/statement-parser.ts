@@ -6,7 +6,7 @@
 
 import { suggestName } from '../../../../model/config/suggest-name.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
-import { CHECKER_GRAMMAR, type Grammar, VRRP_GRAMMAR } from './grammar.ts';
+import { CHECKER_GRAMMAR, type Grammar, needsValue, VRRP_GRAMMAR } from './grammar.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { type ConfEnvironment, preprocess, type SourceFile } from './preprocessor.ts';
 import { splitAtBraces, splitWords } from './tokenizer.ts';
@@ -55,6 +55,13 @@ export function parseStatements(file: SourceFile, environment: ConfEnvironment, 
       `${words[0]} {`,
       'the block has no closing brace, so it ends with the file, as in keepalived',
     );
+  for (const { at, words } of readers.flatMap(({ incomplete }) => incomplete))
+    notes.add(
+      'wrong',
+      at,
+      words[0] ?? '',
+      'the value is missing, so keepalived 2.2 refuses the whole file; add the value, or remove the line',
+    );
   return lines.flatMap((line) => statements.get(line) ?? []);
 }
 
@@ -71,6 +78,8 @@ class BlockParser {
   /** The lines that this process does not understand, each with the block in which it stands. */
   readonly ignored = new Map<Statement, Block>();
   readonly unclosed: Statement[] = [];
+  /** The lines whose keyword lacks its value. */
+  readonly incomplete: Statement[] = [];
   readonly #lines: readonly Statement[];
   readonly #own: Grammar;
   readonly #foreign: Grammar;
@@ -111,7 +120,12 @@ class BlockParser {
   #parseStatement(line: Statement, grammar: Grammar): Statement {
     this.used.add(line);
     const inner = grammar.get(line.words[0] ?? '') ?? null;
-    return inner === null ? line : { ...line, block: this.#parseBlock(line, inner) };
+    if (inner === null) return line;
+    const block = this.#parseBlock(line, inner);
+    for (const found of inner === 'list' ? [] : block)
+      if (found.words.length === 1 && needsValue(line.words[0] ?? '', found.words[0] ?? ''))
+        this.incomplete.push(found);
+    return { ...line, block };
   }
 
   #parseBlock(owner: Statement, grammar: Grammar | 'list'): Statement[] {

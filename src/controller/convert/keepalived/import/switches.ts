@@ -7,11 +7,11 @@ export function toSwitch({ words: [, word = 'on'] }: Statement): boolean | undef
   return /^(on|true|yes)$/.test(word) || (/^(off|false|no)$/.test(word) ? false : undefined);
 }
 
-/** `alpha` and `inhibit_on_failure` are not listed, because they are flags only in a virtual_server. */
+/** The flags that have code of their own. `alpha` and `inhibit_on_failure` are not listed, because they are flags only in a virtual_server. */
 export const FLAGS: ReadonlySet<string> = new Set(
-  `accept dont_track_primary nopreempt preempt vmac_xmit_base global_tracking sync_group_tracking_weight init_fail
-  full_command enable_script_security no_email_faults lvs_flush ops omega ha_suspend sorry_server_inhibit sh-port
-  sh-fallback mh-port mh-fallback flag-1 flag-2 misc_dynamic regex_no_match`.split(/\s+/),
+  `accept nopreempt preempt vmac_xmit_base global_tracking sync_group_tracking_weight
+  full_command enable_script_security no_email_faults lvs_flush ha_suspend sorry_server_inhibit sh-port
+  sh-fallback mh-port mh-fallback flag-1 flag-2 regex_no_match`.split(/\s+/),
 );
 
 /** keepalived reads `nopreempt off` as `nopreempt`. */

@@ -1,8 +1,11 @@
 /** Imports the services of an IPVS table that keepalived.conf does not define. */
 
+import { REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 import type { IpvsTable } from '../../ipvsadm/compare-tables.ts';
 import { formatListener, type IpvsDestination, type IpvsService } from '../../ipvsadm/parse-rules.ts';
+import { createKeyWriter } from '../export/key-writer.ts';
+import { UnsupportedSettings } from '../export/unsupported-settings.ts';
 import { DEFAULT_SCRIPT_USER } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { buildServices, formatListen, type KeepalivedService } from './keepalived-service.ts';
@@ -66,12 +69,11 @@ function toVirtualServer(service: IpvsService): Statement {
 }
 
 function toRealServer(destination: IpvsDestination, serviceMethod: string): Statement {
-  const { at, address, port, weight, upperThreshold, lowerThreshold } = destination;
+  const { at, address, port, weight } = destination;
   const method = formatMethod(destination);
   const settings = [
     `weight ${weight}`,
-    ...(upperThreshold === 0 ? [] : [`uthreshold ${upperThreshold}`]),
-    ...(lowerThreshold === 0 ? [] : [`lthreshold ${lowerThreshold}`]),
+    ...createKeyWriter(REALSERVER_KEYWORDS, destination, '', new UnsupportedSettings())(),
     ...(method === serviceMethod ? [] : [`lvs_method ${method}`]),
   ];
   return toStatement(

@@ -1,8 +1,17 @@
 /** Assembles the sections of the imported topology from the configurations of all directors. */
 
 import type { Address } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, type Entry, entry, map, type Origin, values } from '../../editable-yaml-tree.ts';
-import { extractCheckDefaults } from './check-defaults.ts';
+import {
+  areDraftsEqual,
+  type Draft,
+  type Entry,
+  entry,
+  map,
+  type Origin,
+  replaceEntries,
+  toPlainValue,
+  values,
+} from '../../editable-yaml-tree.ts';
 import { buildDirectorsSection, type DirectorAddress, type Login } from './directors-section.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { listListenAddresses } from './listen-addresses.ts';
@@ -136,4 +145,39 @@ function buildExternalVipsEntry(directors: readonly ImportedDirector[], notes: I
     );
   const [at] = external.values();
   return at === undefined ? null : entry('external_vips', values([...external.keys()], at), at, EXTERNAL_VIPS_COMMENT);
+}
+
+/** The timing keys that every imported check has. */
+const TIMING_KEYS = ['interval', 'timeout', 'retries', 'retry_delay', 'rise', 'flap_damping'];
+
+const COMMENT = "The timing that keepalived uses. lvsctl's own defaults differ.";
+
+/** Returns the `check_defaults` section, or null if there are no checks, and the services without those values. */
+function extractCheckDefaults(services: Draft): { readonly defaults: Entry | null; readonly services: Draft } {
+  const settings = listCheckSettings(services);
+  const common = TIMING_KEYS.flatMap((key) => findMostCommon(settings.filter((setting) => setting.key === key)) ?? []);
+  if (common.length === 0) return { defaults: null, services };
+  const isDefault = (setting: Entry): boolean =>
+    common.some(({ key, draft }) => key === setting.key && areDraftsEqual(draft, setting.draft));
+  const redundant = new Set(settings.filter(isDefault));
+  return {
+    defaults: entry('check_defaults', map(...common), null, COMMENT),
+    services: replaceEntries(services, (found) => (redundant.has(found) ? null : found)),
+  };
+}
+
+/** Lists the entries of all checks below a node. */
+function listCheckSettings(node: Draft): Entry[] {
+  if (node.kind === 'value') return [];
+  if (node.kind === 'list') return node.items.flatMap(({ draft }) => listCheckSettings(draft));
+  return node.entries.flatMap(({ key, draft }) =>
+    key === 'checks' && draft.kind === 'list'
+      ? draft.items.flatMap((check) => (check.draft.kind === 'map' ? check.draft.entries : []))
+      : listCheckSettings(draft),
+  );
+}
+
+function findMostCommon(settings: readonly Entry[]): Entry | undefined {
+  const groups = [...Map.groupBy(settings, ({ draft }) => toPlainValue(draft)).values()];
+  return groups.toSorted((a, b) => b.length - a.length)[0]?.[0];
 }

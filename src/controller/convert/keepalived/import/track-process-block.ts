@@ -1,5 +1,6 @@
 /** Converts a `vrrp_track_process NAME { … }` block (vrrp_parser.c and track_process.c in keepalived). */
 
+import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import { type Entry, entry, values } from '../../editable-yaml-tree.ts';
 import {
   escapeSecretSyntax,
@@ -9,7 +10,7 @@ import {
   readBlock,
 } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { type NumberRule, readInteger, readSeconds, reportIgnored } from './numbers.ts';
+import { readInteger, readSeconds, reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 export interface KeepalivedProcess {

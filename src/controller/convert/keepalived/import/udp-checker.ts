@@ -1,11 +1,12 @@
 /** Converts the payload and the reply conditions of a `UDP_CHECK` (check_udp.c). */
 
+import { hex } from '../../../../model/config/checks/payload.ts';
+import { hexPattern, MAX_DATAGRAM_BYTES } from '../../../../model/config/checks/udp.ts';
+import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import type { ValueParser } from '../../../../model/config/parser/combinators.ts';
-import { hex } from '../../../../model/config/schema/check-payload.ts';
-import { hexPattern, MAX_DATAGRAM_BYTES } from '../../../../model/config/schema/udp-check.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
-import { type NumberRule, readInteger } from './numbers.ts';
+import { readInteger } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { isAccepted } from './text-values.ts';
 

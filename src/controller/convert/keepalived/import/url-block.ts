@@ -1,8 +1,8 @@
 /** Converts a `url { … }` block of HTTP_GET or SSL_GET into the entries of a health check. */
 
 import { parseAddress } from '../../../../model/address.ts';
-import { compileBodyPattern } from '../../../../model/config/body-pattern.ts';
-import { hostName, path as requestPath } from '../../../../model/config/schema/http-check.ts';
+import { compileBodyPattern, path as requestPath } from '../../../../model/config/checks/http.ts';
+import { hostName } from '../../../../model/config/parser/network-values.ts';
 import { type Entry, entry, type Item, value } from '../../editable-yaml-tree.ts';
 import { convertFromPcre, hasEndAnchor } from '../pcre-pattern.ts';
 import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';

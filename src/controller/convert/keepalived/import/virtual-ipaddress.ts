@@ -10,7 +10,7 @@ import {
   isLinkLocal,
   parseAddress,
 } from '../../../../model/address.ts';
-import { addressLabel } from '../../../../model/config/parser/vip.ts';
+import { addressLabel } from '../../../../model/config/schema/vip.ts';
 import type { HostAddress } from '../../../host/facts/network.ts';
 import { type Draft, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';

@@ -1,39 +1,17 @@
 /** Converts one line of a `virtual_routes` block (alloc_route in keepalived's vrrp_iproute.c). */
+
 import { getFamily, parseAddress } from '../../../../model/address.ts';
+import { ROUTE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { entry, type Item, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
-const KEY_ORDER = [
-  'destination',
-  'via',
-  'interface',
-  'source',
-  'metric',
-  'table',
-  'scope',
-  'blackhole',
-  'onlink',
-  'no_track',
-];
-
+const FLAGS = ['blackhole', 'onlink', 'no_track'];
 /** Maps each keyword that has a value to its topology key. */
 const VALUE_KEYS = new Map(
-  Object.entries({
-    via: 'via',
-    gw: 'via',
-    dev: 'interface',
-    oif: 'interface',
-    src: 'source',
-    metric: 'metric',
-    priority: 'metric',
-    preference: 'metric',
-    table: 'table',
-    scope: 'scope',
-  }),
+  ROUTE_KEYWORDS.keys.flatMap(({ key, keywords }) => (FLAGS.includes(key) ? [] : keywords.map((word) => [word, key]))),
 );
-const FLAGS = ['blackhole', 'onlink', 'no_track'];
 /** Words that change nothing: lvsctl takes the family from the addresses, and also puts a new route first. */
 const FILLERS = ['to', 'unicast', 'inet', 'inet6', 'add', 'prepend'];
 const DEFAULT_NAMES = ['default', 'default6', 'any', 'all'];
@@ -53,12 +31,17 @@ const STANDARD_NAMES = new Map<string, string | number>(
   }),
 );
 
+const PROTOCOL_REASON =
+  "the route gets lvsctl's own protocol number, which matters only to a routing daemon that filters by it";
+
 type Settings = Map<string, string | number | boolean>;
 
 export function parseRoute(line: Statement, notes: ImportNotes): Item | undefined {
   const { at, words } = line;
   const addLoss = (why: string): void => notes.add('lost', at, `virtual_routes ${formatStatement(line)}`, why);
-  const { settings, unsupported } = readWords(words);
+  const label = words.findIndex((word) => word === 'protocol' || word === 'proto');
+  const { settings, unsupported } = readWords(label < 0 ? words : words.toSpliced(label, 2));
+  if (label >= 0) notes.add('decide', at, words.slice(label, label + 2).join(' '), PROTOCOL_REASON);
   const essential = unsupported.find((word) => ESSENTIAL_OPTIONS.includes(word));
   if (essential !== undefined || !settings.has('destination')) {
     addLoss(essential === undefined ? 'expected a destination' : `lvsctl does not support a route with ${essential}`);
@@ -79,7 +62,7 @@ export function parseRoute(line: Statement, notes: ImportNotes): Item | undefine
   // The kernel ignores the scope of an IPv6 route.
   if (isIpv6) settings.delete('scope');
   if (!settings.has('interface')) settings.delete('no_track');
-  const entries = KEY_ORDER.flatMap((key) => {
+  const entries = ROUTE_KEYWORDS.declared.flatMap((key) => {
     const found = settings.get(key);
     return found === undefined ? [] : entry(key, found, at);
   });

@@ -1,14 +1,17 @@
 /** Reads a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 
 import { type Family, getFamily } from '../../../../model/address.ts';
-import { type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
+import { SERVICE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { INT_MAX, UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { type Entry, entry, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
-import { createTimingHandlers, type Timing } from './check-timing.ts';
+import { createTimingHandlers } from './check-timing.ts';
 import { type Forwarding, parseForwarding, parseScheduler } from './forwarding-settings.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { createKeyHandlers, type KeyEntries, nestEntries } from './key-reader.ts';
 import { type KeepalivedListener, resolveListeners } from './listen-addresses.ts';
-import { INT_MAX, readInteger, reportIgnored, UINT_MAX } from './numbers.ts';
+import { readInteger, reportIgnored } from './numbers.ts';
 import {
   buildPersistenceEntry,
   createPersistenceHandlers,
@@ -29,7 +32,7 @@ export interface VirtualServer {
   readonly protocol: string;
   /** The address family of the marks that have none of their own. */
   readonly family: Family;
-  /** The entries `one_packet` and `persistence`, which the kernel stores for the service. */
+  /** The entries of the plain keys and of `persistence`. */
   readonly scheduling: readonly Entry[];
   readonly scheduler: Scheduler | null;
   readonly forwarding: Forwarding;
@@ -59,7 +62,7 @@ interface BlockState extends PersistenceState {
   readonly servers: ServerStatement[];
   readonly flags: Set<string>;
   readonly quorumCommands: Statement[];
-  timing: Timing;
+  readonly timing: KeyEntries;
   virtualhost: Entry | null;
   forwarding: Forwarding | null;
   sorry: SorryServer | null;
@@ -68,10 +71,8 @@ interface BlockState extends PersistenceState {
   quiesces: boolean;
   protocol?: string;
   scheduler?: Setting<string>;
-  quorum?: Setting<number>;
+  readonly keys: KeyEntries;
   hysteresis?: Setting<number>;
-  onePacket?: Origin;
-  omega?: Origin;
   haSuspend?: Statement;
 }
 
@@ -99,13 +100,16 @@ export function parseVirtualServer(
   // IPVS accepts a service for all ports only with persistence, so keepalived turns that on.
   if (addressListeners.some(({ port }) => port === 0)) enablePersistence(state, at);
   // keepalived ignores `ops` with TCP and SCTP, but a mark has no protocol.
-  const isOnePacket = state.onePacket !== undefined && ((protocol ?? 'udp') === 'udp' || addressListeners.length === 0);
+  if ((protocol ?? 'udp') !== 'udp' && addressListeners.length > 0) state.keys['one_packet'] = undefined;
+  limitQuorum(state, servers, notes);
+  const entries = nestEntries(SERVICE_KEYWORDS, state.keys);
+  const quorum = entries.find(({ key }) => key === 'quorum')?.draft;
   return {
     statement,
     listeners,
     protocol: protocol ?? 'udp',
     family: state.family ?? getFamily(first.address),
-    scheduling: [...(isOnePacket ? [entry('one_packet', true, state.onePacket)] : []), ...buildPersistenceEntry(state)],
+    scheduling: [...entries.filter(({ key }) => key !== 'quorum'), ...buildPersistenceEntry(state)],
     scheduler:
       state.scheduler === undefined
         ? null
@@ -113,7 +117,7 @@ export function parseVirtualServer(
     forwarding,
     servers,
     sorry: state.sorry,
-    quorum: buildQuorumEntries(state, servers, notes),
+    quorum: quorum?.kind === 'map' ? quorum.entries : [],
     quorumCommands: state.quorumCommands,
     haSuspend: state.haSuspend ?? null,
     scriptUser,
@@ -144,6 +148,7 @@ function readServiceBlock(
     flags: new Set(),
     quorumCommands: [],
     timing: {},
+    keys: {},
     virtualhost: null,
     forwarding: null,
     sorry: null,
@@ -155,8 +160,9 @@ function readServiceBlock(
     quiesces: false,
   };
   const handlers = {
+    ...createKeyHandlers(SERVICE_KEYWORDS, state.keys, notes),
     ...createHandlers(state, notes),
-    ...createTimingHandlers(state, 'server', notes),
+    ...createTimingHandlers(state.timing, 'server', notes),
     ...createPersistenceHandlers(state, isGroup, notes),
     ...createSorryHandlers(state, notes),
   };
@@ -164,37 +170,31 @@ function readServiceBlock(
   return state;
 }
 
-const MAX_QUORUM = 1_000_000;
 const UNREACHABLE_QUORUM_REASON =
   'quorum plus hysteresis is above the total weight, so keepalived never reaches the quorum; lvsctl has it at the start';
 
 /** keepalived lowers a quorum to the total weight, and the hysteresis to less than the quorum (check_data.c). */
-function buildQuorumEntries(state: BlockState, servers: readonly RealServer[], notes: ImportNotes): Entry[] {
+function limitQuorum({ keys, hysteresis }: BlockState, servers: readonly RealServer[], notes: ImportNotes): void {
   const limit = (
     key: string,
     keyword: string,
     given: Setting<number> | undefined,
     max: number,
     bound: string,
-  ): Entry[] => {
-    if (given === undefined || given.value === 0) return [];
+  ): number | undefined => {
+    if (given === undefined || given.value === 0) return undefined;
     if (given.value > max)
       notes.add('decide', given.at, `${keyword} ${given.value}`, `keepalived also lowers it to ${max}, ${bound}`);
-    return [entry(key, Math.min(given.value, max), given.at)];
+    keys[key] = entry(key, Math.min(given.value, max), given.at);
+    return Math.min(given.value, max);
   };
-  const total = Math.max(
-    1,
-    servers.reduce((sum, { weight }) => sum + weight, 0),
-  );
-  const quorum = Math.min(state.quorum?.value ?? 1, total);
-  const hysteresis = Math.min(state.hysteresis?.value ?? 0, quorum - 1);
-  if (state.hysteresis !== undefined && quorum + hysteresis > total)
-    notes.add('lost', state.hysteresis.at, 'hysteresis', UNREACHABLE_QUORUM_REASON);
-  return [
-    ...limit('weight', 'quorum', state.quorum, total, 'the total weight of the realservers'),
-    ...limit('hysteresis', 'hysteresis', state.hysteresis, quorum - 1, 'one less than the quorum'),
-    ...(state.omega === undefined ? [] : [entry('on_stop', 'down', state.omega)]),
-  ];
+  const total = servers.reduce((sum, { weight }) => sum + weight, 0) || 1;
+  const weight = keys['quorum.weight'];
+  const given = weight?.at ? { value: Number(toPlainValue(weight.draft)), at: weight.at } : undefined;
+  const quorum = limit('quorum.weight', 'quorum', given, total, 'the total weight of the realservers') ?? 1;
+  if (hysteresis !== undefined && quorum + Math.min(hysteresis.value, quorum - 1) > total)
+    notes.add('lost', hysteresis.at, 'hysteresis', UNREACHABLE_QUORUM_REASON);
+  limit('quorum.hysteresis', 'hysteresis', hysteresis, quorum - 1, 'one less than the quorum');
 }
 
 function parseFamily(line: Statement, known: Family | null, notes: ImportNotes): Family | undefined {
@@ -237,7 +237,6 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
     // IP_VS_SVC_F_SCHED1 and IP_VS_SVC_F_SCHED2. Only sh and mh read them.
     'flag-1': () => void state.flags.add('fallback'),
     'flag-2': () => void state.flags.add('port'),
-    ops: (line) => set('onePacket', line.at),
     protocol: (line) => {
       const protocol = line.words[1]?.toLowerCase() ?? '';
       set(
@@ -251,16 +250,10 @@ function createHandlers(state: BlockState, notes: ImportNotes): KeywordHandlers 
     alpha: turnOn('startsDown'),
     inhibit_on_failure: turnOn('quiesces'),
     ha_suspend: (line) => set('haSuspend', line),
-    quorum: (line) =>
-      set(
-        'quorum',
-        at(line, readInteger(line, { range: [1, UINT_MAX], supported: [1, MAX_QUORUM], fallback: 1 }, notes)),
-      ),
     hysteresis: (line) => set('hysteresis', at(line, readInteger(line, { range: [0, UINT_MAX] }, notes))),
     quorum_up: addCommand,
     quorum_down: addCommand,
-    omega: (line) => set('omega', line.at),
     real_server: (statement) =>
-      void state.servers.push({ statement, forwarding: state.forwarding, timing: state.timing }),
+      void state.servers.push({ statement, forwarding: state.forwarding, timing: { ...state.timing } }),
   };
 }

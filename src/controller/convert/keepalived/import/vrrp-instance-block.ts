@@ -168,7 +168,7 @@ function selectTrackers(
   if (group === undefined) return own;
   const hasOwner = group.members.some((member) => owners.has(member));
   const shared = group.trackers
-    .filter((tracker) => !isPrimary(tracker) || state.dontTrackPrimary !== undefined)
+    .filter((tracker) => !isPrimary(tracker) || state.keys['dont_track_primary'] !== undefined)
     .map((tracker) => (hasOwner && tracker.weight !== 0 ? { ...tracker, weight: 0, hasOwnWeight: true } : tracker));
   return mergeGroupTrackers(own, shared);
 }

@@ -1,11 +1,22 @@
 /** Builds the topology entries of a VRRP instance from the settings that keepalived really uses. */
+
 import type { Address, Family } from '../../../../model/address.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { getDefaultVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
-import { type Draft, type Entry, entry, type Item, map, type Origin } from '../../editable-yaml-tree.ts';
+import {
+  type Draft,
+  type Entry,
+  entry,
+  type Item,
+  list,
+  map,
+  type Origin,
+  toPlainValue,
+} from '../../editable-yaml-tree.ts';
 import type { HmacSettings } from './auth-hmac-block.ts';
 import type { Authentication } from './authentication-block.ts';
 import { escapeSecretSyntax, formatDuration } from './block-reader.ts';
-import { buildGarpEntry, type GarpSettings } from './gratuitous-arp.ts';
+import { type KeyEntries, nestEntries, raiseZero } from './key-reader.ts';
 import type { NotifyCommands } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';
 import { buildTrackEntry, type KeepalivedTracker } from './track-blocks.ts';
@@ -14,6 +25,8 @@ import { buildTrackEntry, type KeepalivedTracker } from './track-blocks.ts';
 export interface InstanceState {
   readonly vips: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
   readonly excluded: { readonly at: Origin; readonly draft: Draft; readonly address: Address }[];
+  /** The words in the place of a VIP that are not an address, such as `MY_VIP`. */
+  readonly placeholders: Item[];
   readonly routes: Item[];
   readonly peers: Address[];
   readonly trackers: KeepalivedTracker[];
@@ -21,10 +34,9 @@ export interface InstanceState {
   isStrict: boolean;
   /** The family of the first address in the block. keepalived ignores addresses of the other family. */
   family?: Family;
-  answersLowerPriority: boolean;
   accepts?: boolean;
   syncInterface?: Statement;
-  garp: GarpSettings;
+  readonly keys: KeyEntries;
   interface?: string;
   vrid?: number;
   priority?: number;
@@ -39,7 +51,6 @@ export interface InstanceState {
   nopreempt?: Origin;
   delay?: { readonly at: Origin; readonly ms: number };
   plainChecksum: Statement | null;
-  dontTrackPrimary?: Origin;
   vmac?: { readonly at: Origin; readonly name: string | undefined };
   isSentFromBase?: Origin;
   signing?: HmacSettings;
@@ -77,21 +88,40 @@ export function buildInstanceEntries(
       state,
       virtualInterface === getDefaultVirtualInterfaceName(family, vrid) ? null : virtualInterface,
     ),
-    ...includeIf(state.dontTrackPrimary !== undefined, entry('dont_track_primary', true, state.dontTrackPrimary)),
-    ...buildGarpEntry(state.garp, state.isStrict),
-    ...includeIf(state.isStrict || !state.answersLowerPriority, entry('answer_lower_priority', false, at)),
+    ...nestEntries(INSTANCE_KEYWORDS, completeKeys(state, at)),
     ...buildTrackEntry(trackers),
     ...state.commands.buildEntry(),
   ];
+}
+
+/** Adds the settings for gratuitous ARP that keepalived derives from others (vrrp.c). */
+function completeKeys({ keys, isStrict }: InstanceState, at: Origin): KeyEntries {
+  const { 'garp.count': count, 'garp.refresh_count': refreshCount, 'garp.again_after': delay } = keys;
+  const hasSecondRound = delay === undefined || toPlainValue(delay.draft) !== '0s';
+  return {
+    // By default, keepalived does not repeat gratuitous ARP periodically.
+    'garp.refresh': entry('refresh', '0s'),
+    ...keys,
+    'garp.count': count && raiseZero(count),
+    'garp.again': hasSecondRound ? count && raiseZero(count) : entry('again', 0),
+    'garp.refresh_count': refreshCount && raiseZero(refreshCount),
+    // In strict mode, keepalived ignores an advertisement with a lower priority.
+    ...(isStrict && {
+      'garp.lower_priority.count': entry('count', 0),
+      'garp.lower_priority.after': entry('after', '0s'),
+      answer_lower_priority: entry('answer_lower_priority', false, at),
+    }),
+  };
 }
 
 function includeIf(condition: boolean, part: Entry): Entry[] {
   return condition ? [part] : [];
 }
 
-function buildVipEntries({ vips, excluded }: InstanceState, at: Origin): Entry[] {
+/** An instance that has only placeholders keeps them, so that the topology is invalid until the user replaces them. */
+function buildVipEntries({ vips, excluded, placeholders }: InstanceState, at: Origin): Entry[] {
   return [
-    entry('vips', list(vips), vips[0]?.at ?? at),
+    entry('vips', list(vips.length > 0 ? vips : placeholders), vips[0]?.at ?? at),
     ...includeIf(excluded.length > 0, entry('extra_vips', list(excluded), excluded[0]?.at)),
   ];
 }
@@ -128,10 +158,6 @@ function buildMulticastEntries(state: InstanceState, defaultGroup: Entry | null,
  */
 export function resolvePriority({ priority, isMaster }: InstanceState): number {
   return priority ?? (isMaster ? OWNER_PRIORITY : 100);
-}
-
-function list(items: readonly Item[]): Draft {
-  return { kind: 'list', items };
 }
 
 /**

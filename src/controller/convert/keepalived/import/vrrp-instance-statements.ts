@@ -1,12 +1,21 @@
 /** Reads the statements of a `vrrp_instance` block in their order, as keepalived's vrrp_parser.c does. */
+
 import { type Address, getFamily, isMulticast } from '../../../../model/address.ts';
-import { areDraftsEqual, type Draft, entry, type Origin } from '../../editable-yaml-tree.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { areDraftsEqual, type Draft, entry, type Origin, value } from '../../editable-yaml-tree.ts';
 import { parseAuthHmac } from './auth-hmac-block.ts';
 import { parseAuthentication } from './authentication-block.ts';
-import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';
+import {
+  escapeSecretSyntax,
+  getBlockStatements,
+  type KeywordHandlers,
+  parseAddressArgument,
+  readBlock,
+  toAddress,
+} from './block-reader.ts';
 import type { GlobalSettings } from './global-defs-block.ts';
-import { createGarpHandlers } from './gratuitous-arp.ts';
 import type { ImportNotes } from './import-notes.ts';
+import { createKeyHandlers } from './key-reader.ts';
 import { createNotifyHandlers, NotifyCommands } from './notify-commands.ts';
 import { readInteger, readSeconds, readSwitch, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_INSTANCE } from './skipped-keywords.ts';
@@ -27,24 +36,25 @@ export function readInstanceBlock(
   { globals, scripts, processes, addresses }: BlockContext,
   notes: ImportNotes,
 ): InstanceState {
-  const { garp, isStrict, answersLowerPriority, plainChecksum, scriptUser } = globals;
+  const { isStrict, plainChecksum, scriptUser } = globals;
   // The interface may be set after the VIPs.
   const interfaceName = getBlockStatements(statement).findLast(({ words }) => words[0] === 'interface')?.words[1];
   const commands = new NotifyCommands(scriptUser, notes);
   const state: InstanceState = {
     vips: [],
     excluded: [],
+    placeholders: [],
     routes: [],
     peers: [],
     trackers: [],
     authenticationBlocks: [],
-    answersLowerPriority,
     commands,
-    garp,
+    keys: { ...globals.keys },
     isStrict,
     plainChecksum,
   };
   const handlers = {
+    ...createKeyHandlers(INSTANCE_KEYWORDS, state.keys, notes),
     ...createHandlers(state, notes),
     ...createAddressHandlers(state, { interface: interfaceName, addresses }, notes),
     ...createTrackHandlers(state.trackers, { scripts, processes }, notes),
@@ -66,6 +76,8 @@ function createAddressHandlers(state: InstanceState, vipContext: VipContext, not
     for (const line of getBlockStatements(statement)) {
       const vip = parseVip(line, vipContext, notes);
       if (vip !== undefined) make(vip.draft, vip.address, line.at);
+      else if (toAddress(line.words[0]) === undefined)
+        state.placeholders.push({ draft: value(escapeSecretSyntax(line.words[0] ?? '')), at: line.at });
     }
   };
   const readOwnFamily = (statement: Statement, index = 1): Address | undefined => {
@@ -146,8 +158,6 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
     },
     authentication: (statement: Statement) => void state.authenticationBlocks.push(statement),
     strict_mode: (statement: Statement) => set('isStrict', readSwitch(statement, notes)),
-    lower_prio_no_advert: (statement: Statement) =>
-      set('answersLowerPriority', !(readSwitch(statement, notes) ?? !state.answersLowerPriority)),
     accept: () => set('accepts', true),
     lvs_sync_daemon_interface: (statement: Statement) =>
       set(
@@ -155,7 +165,6 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
         state.syncInterface ? reportIgnored(statement, 'it uses only the first one', notes) : statement,
       ),
     auth_hmac: (statement: Statement) => set('signing', parseAuthHmac(statement, notes)),
-    dont_track_primary: ({ at }: Statement) => set('dontTrackPrimary', at),
     nopreempt: ({ at }: Statement) => set('nopreempt', at),
     preempt: () => {
       delete state.nopreempt;
@@ -168,11 +177,5 @@ function createHandlers(state: InstanceState, notes: ImportNotes): KeywordHandle
     use_vmac: (statement: Statement) =>
       set('vmac', { at: statement.at, name: parseVirtualInterfaceName(statement, state.vmac?.name, notes) }),
     vmac_xmit_base: ({ at }: Statement) => set('isSentFromBase', at),
-    ...createGarpHandlers(
-      'garp_',
-      () => state.garp,
-      (garp) => set('garp', garp),
-      notes,
-    ),
   };
 }

@@ -1,19 +1,14 @@
 /** Converts a `vrrp_script NAME { … }` block. */
 
+import { SCRIPT_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { convertScriptWeight, TRACKER_WEIGHTS } from '../script-weight.ts';
 import { formatDuration, getBlockStatements, type KeywordHandlers, optionalEntry, readBlock } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
-import {
-  clamp,
-  INT_MAX,
-  MAX_TIMER_SECONDS,
-  readInteger,
-  readSeconds,
-  readWholeSeconds,
-  reportIgnored,
-} from './numbers.ts';
+import { createKeyHandlers, type KeyEntries, nestEntries } from './key-reader.ts';
+import { clamp, readInteger, readSeconds, readWholeSeconds, reportIgnored } from './numbers.ts';
 import { SKIPPED_IN_SCRIPT } from './skipped-keywords.ts';
 import type { Statement } from './statement-parser.ts';
 import { readWeightOption } from './track-process-block.ts';
@@ -27,7 +22,6 @@ export interface KeepalivedScript {
 }
 
 const ANY_NUMBER = { range: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] } as const;
-const KEY_ORDER = ['run', 'interval', 'timeout', 'weight', 'reverse', 'rise', 'fall', 'start'];
 
 /**
  * Returns undefined if the block has no command. keepalived ignores such a block.
@@ -40,23 +34,20 @@ export function parseVrrpScript(
   notes: ImportNotes,
 ): KeepalivedScript | undefined {
   // In keepalived, one failed run is enough by default.
-  const parts = new Map([['fall', entry('fall', 1, statement.at)]]);
+  const parts: KeyEntries = { fall: entry('fall', 1, statement.at) };
   let owner = defaultUser;
   let weight = 0;
   let isReversed = false;
   const put = (part: Entry | null): void => {
-    if (part !== null) parts.set(part.key, part);
+    if (part !== null) parts[part.key] = part;
   };
-  const putCount = (key: string) => (line: Statement) =>
-    put(
-      optionalEntry(key, readInteger(line, { range: [1, INT_MAX], supported: [1, 100], fallback: 1 }, notes), line.at),
-    );
   const putDuration = (key: string) => (line: Statement) => {
     const ms = readScriptDuration(line, notes);
     // keepalived replaces 0 with one second.
     if (ms !== undefined) put(entry(key, formatDuration(ms || 1000), line.at));
   };
   const handlers: KeywordHandlers = {
+    ...createKeyHandlers(SCRIPT_KEYWORDS, parts, notes),
     script: (line) => put(optionalEntry('run', parseCommand(line, notes)?.run, line.at)),
     interval: putDuration('interval'),
     timeout: putDuration('timeout'),
@@ -67,17 +58,14 @@ export function parseVrrpScript(
       put(entry('weight', convertScriptWeight(weight, isReversed), line.at));
       if (isReversed) put(entry('reverse', true, line.at));
     },
-    rise: putCount('rise'),
-    fall: putCount('fall'),
     user: ({ words, at }) => {
       owner = parseUser(words.slice(1), at) ?? owner;
     },
-    init_fail: ({ at }) => put(entry('start', 'down', at)),
   };
   readBlock(getBlockStatements(statement), handlers, SKIPPED_IN_SCRIPT, notes);
-  const run = parts.get('run');
+  const run = parts['run'];
   if (run === undefined) return reportIgnored(statement, 'it has no `script`', notes);
-  const ordered = [...KEY_ORDER.map((key) => parts.get(key) ?? null), ...buildRunAsEntries(owner, [run], notes)];
+  const ordered = [...nestEntries(SCRIPT_KEYWORDS, parts), ...buildRunAsEntries(owner, [run], notes)];
   return { weight, isReversed, part: entry(name, map(...ordered), statement.at) };
 }
 

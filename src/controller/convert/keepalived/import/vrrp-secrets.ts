@@ -10,8 +10,12 @@ interface Secret {
 }
 
 const KINDS = {
-  pass: { what: 'auth_pass', prefix: 'VRRP_PASS' },
-  key: { what: 'auth_hmac key', prefix: 'VRRP_KEY' },
+  pass: {
+    what: 'auth_pass',
+    prefix: 'VRRP_PASS',
+    value: 'the password as keepalived reads it (at most 8 bytes, and none from a # or ! on)',
+  },
+  key: { what: 'auth_hmac key', prefix: 'VRRP_KEY', value: 'it' },
 } as const;
 
 export class VrrpSecrets {
@@ -70,7 +74,7 @@ export class VrrpSecrets {
     const known = this.#variables.get(`${kind} ${text}`);
     const variable = known ?? this.#chooseVariable(KINDS[kind].prefix, router);
     this.#variables.set(`${kind} ${text}`, variable);
-    const reason = `the secret is not copied into the topology; set the environment variable ${variable} to it, or use another \${env:…}, \${file:…} or \${cmd:…} reference`;
+    const reason = `the secret is not copied into the topology; set the environment variable ${variable} to ${KINDS[kind].value}, or use another \${env:…}, \${file:…} or \${cmd:…} reference`;
     if (known === undefined) this.#notes.add('decide', at, KINDS[kind].what, reason);
     return { text: `\${env:${variable}}`, isNew: known === undefined };
   }

@@ -1,0 +1,118 @@
+/** Adds our key to an error about a word of keepalived or HAProxy, and a correct example to an error about a shape. */
+
+import { mapKeyPaths } from '../explain-keys.ts';
+import type { Finding } from '../validation-problem.ts';
+import { CHECK_KEYWORDS, SHARED_CHECK_KEYWORDS, TOPOLOGY_KEYWORDS } from './keepalived.ts';
+import { listRows, splitWords } from './keyword-row.ts';
+
+/** HAProxy's words for each key, in the notation of the table of keepalived's keywords. */
+export const HAPROXY_WORDS: Readonly<Record<string, string>> = {
+  services: 'frontend frontends backend backends listen',
+  'services.*.listen': 'bind',
+  'services.*.scheduler': 'balance=wrr roundrobin=wrr static-rr=wrr leastconn=wlc source=sh',
+  'services.*.persistence': 'stick=6m stick-table=6m',
+  'services.*.realservers': 'server servers backend default_backend',
+  'services.*.realservers.upper_threshold': 'maxconn',
+  'services.*.checks': 'check option',
+  'services.*.checks.http': 'httpchk http-check',
+  'services.*.checks.tcp': 'tcp-check',
+  'services.*.checks.smtp': 'smtpchk',
+  'services.*.checks.script': 'external-check',
+  'services.*.checks.interval': 'inter',
+  'services.*.checks.retry_delay': 'fastinter',
+  'services.*.checks.retries': 'fall',
+  'services.*.slow_start': 'slowstart',
+  'realservers.*.rip': 'addr',
+  'check_defaults.interval': 'inter',
+  'check_defaults.retries': 'fall',
+};
+
+export interface Translation {
+  readonly program: 'keepalived' | 'HAProxy';
+  readonly word: string;
+  /** The path of our key. `*` stands for a name. */
+  readonly steps: readonly string[];
+  /** A correct value. */
+  readonly value: string;
+}
+
+export function listTranslations(): Translation[] {
+  const paths = mapKeyPaths();
+  const checkers = Object.values(CHECK_KEYWORDS).flatMap(({ words, keys }) =>
+    keys.slice(0, 1).map((row) => ({ ...row, words })),
+  );
+  const rows = [
+    ...[TOPOLOGY_KEYWORDS, SHARED_CHECK_KEYWORDS, ...Object.values(CHECK_KEYWORDS)].flatMap(listRows),
+    ...checkers,
+  ];
+  const translate = (program: Translation['program'], words: string, path: string, example: string): Translation[] =>
+    splitWords(words).map(([word, value = example]) => ({ program, word, steps: path.split('.'), value }));
+  return [
+    ...rows.flatMap(({ field, words }) =>
+      (paths.get(field) ?? []).flatMap((path) => translate('keepalived', words, path, field.example)),
+    ),
+    ...[...paths].flatMap(([{ example }, own]) =>
+      own.flatMap((path) => translate('HAProxy', HAPROXY_WORDS[path] ?? '', path, example)),
+    ),
+  ];
+}
+
+const normalize = (word: string): string =>
+  word
+    .toLowerCase()
+    .replaceAll('-', '_')
+    .replace(/^option /, '');
+
+/** Returns the findings without their hints. Each example is shown only with the first error that it is for. */
+export function explainFindings(findings: readonly Finding[]): Finding[] {
+  const hasWords = findings.some(({ hint }) => hint?.words !== undefined);
+  const byWord = Map.groupBy(hasWords ? listTranslations() : [], ({ word }) => normalize(word));
+  const shown = new Set<string>();
+  const meant = new Set<string>();
+  const explained = findings.map(({ hint = {}, ...finding }): Finding => {
+    const candidates = (hint.words ?? []).flatMap((word) => byWord.get(normalize(word)) ?? []);
+    const translated = translateFinding(finding, candidates, hint.isKey === true);
+    if (translated !== undefined) meant.add(translated.meant);
+    if (translated !== undefined || hint.example === undefined || shown.has(hint.example))
+      return translated?.finding ?? finding;
+    shown.add(hint.example);
+    return { ...finding, expected: `${finding.expected}; for example, \`${hint.example}\`` };
+  });
+  // The error about the other program's word is enough; our key is not also reported as missing.
+  return explained.filter(({ path, message }) => !meant.has(path) || !message.startsWith('required key'));
+}
+
+const isAt = ({ steps }: Translation, place: readonly string[]): boolean =>
+  steps.every((step, index) => step === '*' || step === place[index]);
+const describePlace = (path: string): string => (path === '' ? ' at the top level' : ` under ${path}`);
+
+/** Chooses the key that is nearest to the place of the error. `meant` is its path. */
+function translateFinding(
+  finding: Finding,
+  candidates: readonly Translation[],
+  isKey: boolean,
+): { readonly finding: Finding; readonly meant: string } | undefined {
+  const written = finding.path.split('.').slice(0, isKey ? -1 : undefined);
+  const place = written.map((step) => step.replace(/\[\d+\]$/, ''));
+  const countShared = ({ steps }: Translation): number =>
+    steps.findIndex(
+      (step, index) => index === steps.length - 1 || index === place.length || (step !== '*' && step !== place[index]),
+    );
+  const [best] = candidates.toSorted((a, b) => countShared(b) - countShared(a) || a.steps.length - b.steps.length);
+  if (best === undefined) return undefined;
+  const shared = countShared(best);
+  const key = best.steps.at(-1) as string;
+  const isHere = shared === best.steps.length - 1 && shared === place.length;
+  const isOurWord = key === best.word;
+  const fits = isKey ? finding.suggestion === null && (shared > 0 || !isOurWord) : isAt(best, place);
+  if ((!isHere && !fits) || (isOurWord && !isKey)) return undefined;
+  const parent = [...written.slice(0, shared), ...best.steps.slice(shared, -1)].join('.').replaceAll('*', 'NAME');
+  const where = isHere || !isKey ? '' : describePlace(parent);
+  const subject = isKey ? ', which' : `; \`${best.word}\``;
+  const message = isOurWord ? finding.message : `${finding.message}${subject} is a word of ${best.program}`;
+  const expected = `the key \`${key}\`${where}, as in \`${key}: ${best.value}\``;
+  return {
+    finding: { ...finding, message, expected, suggestion: null },
+    meant: parent === '' ? key : `${parent}.${key}`,
+  };
+}
