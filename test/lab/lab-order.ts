@@ -22,6 +22,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['scale-out-maintenance'],
   ['scale-out-routing'],
   ['stock-hosts'],
+  ['twos-scheduler'],
   ['stock-firewalls'],
   ['selinux'],
   ['machines', 'faults', 'lifetime', 'kernel-ipvs', 'agent', 'reconcile', 'drain', 'schedulers', 'failover'],

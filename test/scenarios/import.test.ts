@@ -37,9 +37,9 @@ describe('lvsctl import', () => {
     const files = ['one=lb1.conf', 'two=lb2.conf'].map((word) => word.replace('=', `=${resolve(CASES, 'much')}/`));
     const { exitCode, stderr } = await lvsctl('import', ...files);
     expect(exitCode).toBe(2);
-    expect(stderr).toMatch(/Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:58: lb_algo twos: /);
+    expect(stderr).toMatch(/Not imported:\n(?: {2}.*\n)* {2}.*lb1\.conf:42: not-an-address: /);
     const { notes, topology } = JSON.parse((await lvsctl('import', ...files, '--json')).stdout);
-    expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'lb_algo twos' }));
+    expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'not-an-address' }));
     expect(topology).toContain('one: { dip:');
   });
 

@@ -9,7 +9,7 @@ import { listRows, splitWords } from './keyword-row.ts';
 export const HAPROXY_WORDS: Readonly<Record<string, string>> = {
   services: 'frontend frontends backend backends listen',
   'services.*.listen': 'bind',
-  'services.*.scheduler': 'balance=wrr roundrobin=wrr static-rr=wrr leastconn=wlc source=sh',
+  'services.*.scheduler': 'balance=wrr roundrobin=wrr static-rr=wrr leastconn=wlc source=sh random=twos',
   'services.*.persistence': 'stick=6m stick-table=6m',
   'services.*.realservers': 'server servers backend default_backend',
   'services.*.realservers.upper_threshold': 'maxconn',

@@ -21,6 +21,7 @@ export const SCHEDULERS = [
   'mh',
   'fo',
   'ovf',
+  'twos',
 ] as const;
 export type SchedulerName = (typeof SCHEDULERS)[number];
 

@@ -133,7 +133,7 @@ describe('the import reports', () => {
     ['weight-semicolon', replace('weight 5;', 'weight 70000'), ['weight 70000']],
     ['dup-vs', replace('lb_kind NAT', 'lb_kind DR'), ['lvs_method']],
     ['dup-vs', replace('lb_kind NAT', '$&\nsorry_server 10.77.2.9 80'), ['virtual_server 10.77.1.100 80 { … }']],
-    ['several-urls', replace('lb_algo wrr', 'lb_algo twos'), ['lb_algo twos']],
+    ['several-urls', replace('lb_algo wrr', 'lb_algo twos'), []],
     ['track-254', replace('10.77.1.100', '$& scope site'), ['10.77.1.100 scope site']],
     ['loopback-service', replace('lb_kind NAT', '$&\nha_suspend'), ['ha_suspend']],
   ])('what %s loses: %j %j', (name, edit, expected) => {

@@ -86,7 +86,7 @@ services:
   b: { listen: 10.0.0.9:81, mode: dr, scheduler: { nme: sh, flags: [prt] }, persistence: { timeout: 5m, netmask: 255.0.255.0 } }
   c: { listen: 10.0.0.9:82, mode: dr, drain: { persistent: stay }, fail_open: { share: 0.5 } }
 #! 2:11: firewall: 'manged' is not valid here (expected one of manage, check, ignore; did you mean 'manage'?)
-#! 6:50: services.a.scheduler: 'wlcc' is not valid here (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf; did you mean 'wlc'?)
+#! 6:50: services.a.scheduler: 'wlcc' is not valid here (expected one of rr, wrr, lc, wlc, lblc, lblcr, sh, dh, sed, nq, mh, fo, ovf, twos; did you mean 'wlc'?)
 #! 7:52: services.b.scheduler.nme: unknown key 'nme' (expected one of name, flags, fallback; did you mean 'name'?)
 #! 7:69: services.b.scheduler.flags[0]: 'prt' is not valid here (expected 'port'; did you mean 'port'?)
 #! 7:114: services.b.persistence.netmask: '255.0.255.0' is not valid here (expected a netmask such as 255.255.255.0, or a prefix length from 1 to 128)

@@ -39,14 +39,7 @@ export function isSameForwarding(one: Forwarding, other: Forwarding): boolean {
 export function parseScheduler(statement: Statement, notes: ImportNotes): string | undefined {
   const [, name = ''] = statement.words;
   if (SCHEDULERS.some((known) => known === name)) return name;
-  if (name !== 'twos') return reportIgnored(statement, 'it does not know this scheduler; its default is wlc', notes);
-  notes.add(
-    'lost',
-    statement.at,
-    formatStatement(statement),
-    'lvsctl does not support this scheduler; the topology has wlc',
-  );
-  return 'wlc';
+  return reportIgnored(statement, 'it does not know this scheduler; its default is wlc', notes);
 }
 
 interface TunnelOptions {

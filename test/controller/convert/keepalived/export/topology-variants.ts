@@ -103,7 +103,7 @@ const CHANGES = {
     'mode: tun',
     'mode: tun, tunnel: { type: gue, port: 6080 }',
     'mode: tun, tunnel: { type: gre, checksum: false }',
-    ...['rr', 'lblcr', 'sed', 'fo', 'ovf', 'sh', 'dh'].map((name) => `scheduler: ${name}`),
+    ...['rr', 'lblcr', 'sed', 'fo', 'ovf', 'twos', 'sh', 'dh'].map((name) => `scheduler: ${name}`),
     'scheduler: { name: mh, flags: [port], fallback: false }, on_fail: { action: remove }',
     'persistence: { timeout: 24h, netmask: 24 }',
     'persistence: 1s',

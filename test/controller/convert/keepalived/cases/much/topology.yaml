@@ -85,7 +85,7 @@ services:
   web:
     listen: [198.51.100.100:80, 198.51.100.101:80, 198.51.100.102:80, 198.51.100.101:443]
     mode: dr
-    scheduler: wlc
+    scheduler: twos
     realservers:
       - name: rs1
         checks: [{ script: [/usr/local/bin/check, "1"], user: root, unconfined: true, retries: 0 }]
@@ -107,7 +107,7 @@ services:
     # and adds the VIPs to the realservers. Without `external`, lvsctl also sets the mark.
     fwmark: { mark: 7, external: true }
     mode: dr
-    scheduler: wlc
+    scheduler: twos
     realservers:
       - name: rs1
         checks: [{ script: [/usr/local/bin/check, "1"], user: root, unconfined: true, retries: 0 }]
