@@ -103,7 +103,7 @@ function loadTree(root: Raw, base: string): LoadedTree {
   if (oversized !== undefined) return { config: null, findings: [oversized] };
   // A text that is not valid as a name is not also reported as unknown.
   const invalid = new Set(
-    findings.flatMap(({ path, severity, hint }) => (severity === 'error' && !hint?.isKey ? path : [])),
+    findings.flatMap(({ path, severity, hint }) => (severity === 'error' && !hint?.knownKeys ? path : [])),
   );
   const nameErrors = findNameErrors(root).filter(({ path }) => !invalid.has(path));
   if (rawTopology === undefined) return { config: null, findings: [...findings, ...nameErrors] };

@@ -39,7 +39,8 @@ export type Finding = Omit<Problem, 'file'> & Position & { readonly hint?: Hint 
 export interface Hint {
   /** The unknown key or value, which may be a word of another program. */
   readonly words?: readonly string[];
-  readonly isKey?: true;
+  /** For an unknown key: the keys of its mapping. */
+  readonly knownKeys?: readonly string[];
   /** Set if the value has the wrong shape, such as a scalar in the place of a mapping. */
   readonly isShape?: boolean;
   /** The enclosing key with a correct value. */

@@ -6,13 +6,14 @@ import { exportKeepalived } from '../../../src/controller/convert/keepalived/exp
 import { CHECKER_GRAMMAR, VRRP_GRAMMAR } from '../../../src/controller/convert/keepalived/import/grammar.ts';
 import { toCanonicalJson } from '../../../src/model/config/canonical-json.ts';
 import { mapKeyPaths } from '../../../src/model/config/explain-keys.ts';
-import { HAPROXY_WORDS, listTranslations } from '../../../src/model/config/keywords/explain-findings.ts';
+import { listTranslations } from '../../../src/model/config/keywords/explain-findings.ts';
+import { listRows } from '../../../src/model/config/keywords/keyword-row.ts';
 import {
   CHECK_KEYWORDS,
+  HAPROXY_WORDS,
   SHARED_CHECK_KEYWORDS,
   TOPOLOGY_KEYWORDS,
-} from '../../../src/model/config/keywords/keepalived.ts';
-import { listRows } from '../../../src/model/config/keywords/keyword-row.ts';
+} from '../../../src/model/config/keywords/keyword-table.ts';
 import { parseYamlDocument } from '../../../src/model/config/parser/yaml-document.ts';
 import { resolveConfig } from '../../../src/model/config/resolve/resolve-config.ts';
 import { topology } from '../../../src/model/config/schema/topology.ts';

@@ -3,7 +3,7 @@
 import { type Address, formatEndpoint, getHostPrefix, isInNetwork, parseAddress } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { toSettings } from '../../../model/config/describe/setting.ts';
-import { NOTIFY_COMMANDS } from '../../../model/config/keywords/keepalived.ts';
+import { NOTIFY_COMMANDS } from '../../../model/config/keywords/keyword-table.ts';
 import type { NotifyConfig } from '../../../model/config/schema/notify.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';

@@ -2,30 +2,8 @@
 
 import { mapKeyPaths } from '../explain-keys.ts';
 import type { Finding } from '../validation-problem.ts';
-import { CHECK_KEYWORDS, SHARED_CHECK_KEYWORDS, TOPOLOGY_KEYWORDS } from './keepalived.ts';
 import { listRows, splitWords } from './keyword-row.ts';
-
-/** HAProxy's words for each key, in the notation of the table of keepalived's keywords. */
-export const HAPROXY_WORDS: Readonly<Record<string, string>> = {
-  services: 'frontend frontends backend backends listen',
-  'services.*.listen': 'bind',
-  'services.*.scheduler': 'balance=wrr roundrobin=wrr static-rr=wrr leastconn=wlc source=sh random=twos',
-  'services.*.persistence': 'stick=6m stick-table=6m',
-  'services.*.realservers': 'server servers backend default_backend',
-  'services.*.realservers.upper_threshold': 'maxconn',
-  'services.*.checks': 'check option',
-  'services.*.checks.http': 'httpchk http-check',
-  'services.*.checks.tcp': 'tcp-check',
-  'services.*.checks.smtp': 'smtpchk',
-  'services.*.checks.script': 'external-check',
-  'services.*.checks.interval': 'inter',
-  'services.*.checks.retry_delay': 'fastinter',
-  'services.*.checks.retries': 'fall',
-  'services.*.slow_start': 'slowstart',
-  'realservers.*.rip': 'addr',
-  'check_defaults.interval': 'inter',
-  'check_defaults.retries': 'fall',
-};
+import { CHECK_KEYWORDS, HAPROXY_WORDS, SHARED_CHECK_KEYWORDS, TOPOLOGY_KEYWORDS } from './keyword-table.ts';
 
 export interface Translation {
   readonly program: 'keepalived' | 'HAProxy';
@@ -71,7 +49,7 @@ export function explainFindings(findings: readonly Finding[]): Finding[] {
   const meant = new Set<string>();
   const explained = findings.map(({ hint = {}, ...finding }): Finding => {
     const candidates = (hint.words ?? []).flatMap((word) => byWord.get(normalize(word)) ?? []);
-    const translated = translateFinding(finding, candidates, hint.isKey === true);
+    const translated = translateFinding(finding, candidates, hint.knownKeys);
     if (translated !== undefined) meant.add(translated.meant);
     if (translated !== undefined || hint.example === undefined || shown.has(hint.example))
       return translated?.finding ?? finding;
@@ -90,8 +68,9 @@ const describePlace = (path: string): string => (path === '' ? ' at the top leve
 function translateFinding(
   finding: Finding,
   candidates: readonly Translation[],
-  isKey: boolean,
+  knownKeys: readonly string[] | undefined,
 ): { readonly finding: Finding; readonly meant: string } | undefined {
+  const isKey = knownKeys !== undefined;
   const written = finding.path.split('.').slice(0, isKey ? -1 : undefined);
   const place = written.map((step) => step.replace(/\[\d+\]$/, ''));
   const countShared = ({ steps }: Translation): number =>
@@ -104,15 +83,22 @@ function translateFinding(
   const key = best.steps.at(-1) as string;
   const isHere = shared === best.steps.length - 1 && shared === place.length;
   const isOurWord = key === best.word;
-  const fits = isKey ? finding.suggestion === null && (shared > 0 || !isOurWord) : isAt(best, place);
-  if ((!isHere && !fits) || (isOurWord && !isKey)) return undefined;
+  // The key may belong to another kind of check. Elsewhere, a suggestion for a typing error is more likely right.
+  const fitsKey = isHere ? knownKeys?.includes(key) : finding.suggestion === null && (shared > 0 || !isOurWord);
+  if (isKey ? !fitsKey : isOurWord || !(isHere || isAt(best, place))) return undefined;
   const parent = [...written.slice(0, shared), ...best.steps.slice(shared, -1)].join('.').replaceAll('*', 'NAME');
   const where = isHere || !isKey ? '' : describePlace(parent);
-  const subject = isKey ? ', which' : `; \`${best.word}\``;
-  const message = isOurWord ? finding.message : `${finding.message}${subject} is a word of ${best.program}`;
-  const expected = `the key \`${key}\`${where}, as in \`${key}: ${best.value}\``;
-  return {
-    finding: { ...finding, message, expected, suggestion: null },
-    meant: parent === '' ? key : `${parent}.${key}`,
-  };
+  return { finding: describeTranslation(finding, best, isKey, where), meant: parent === '' ? key : `${parent}.${key}` };
+}
+
+function describeTranslation(
+  finding: Finding,
+  { program, word, steps, value }: Translation,
+  isKey: boolean,
+  where: string,
+): Finding {
+  const key = steps.at(-1);
+  const origin = key === word ? '' : `${isKey ? ', which' : `; \`${word}\``} is a word of ${program}`;
+  const expected = `the key \`${key}\`${where}, as in \`${key}: ${value}\``;
+  return { ...finding, message: finding.message + origin, expected, suggestion: null };
 }

@@ -197,7 +197,7 @@ function createUnknownKeyError(parent: RawMap, key: string, child: Raw, fields: 
   const error =
     findKeyWithoutValue(parent, child) ??
     createErrorAt(child.keyPosition ?? child.position, `unknown key '${key}'`, child.path);
-  return { ...error, expected, suggestion: suggestName(key, names), hint: { words: [key], isKey: true } };
+  return { ...error, expected, suggestion: suggestName(key, names), hint: { words: [key], knownKeys: names } };
 }
 
 function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>): Finding {

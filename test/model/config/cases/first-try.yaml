@@ -215,3 +215,18 @@ realservers:
   web3: 192.0.2.23
 #! 6:9: realservers.web2: '192.0.2.22' is not valid here (expected a realserver; for example, `realservers: { web1: { rip: 192.0.2.21 } }`)
 #! 7:9: realservers.web3: '192.0.2.23' is not valid here (expected a realserver)
+--- # a word for a key of another kind of check is not explained
+cluster: c
+directors:
+  lb1: { dip: { eth0: 192.0.2.11 } }
+realservers:
+  web1: { rip: 192.0.2.21 }
+vrrp:
+  public: { vrid: 51, vips: [192.0.2.100], prefer: [lb1] }
+services:
+  http:
+    listen: 192.0.2.100:80
+    mode: dr
+    checks: [{ tcp: 80, type: A, virtualhost: www }]
+#! 12:25: services.http.checks[0].type: unknown key 'type' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via; did you mean 'tcp'?)
+#! 12:34: services.http.checks[0].virtualhost: unknown key 'virtualhost' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via)

@@ -4,7 +4,7 @@ import { encodeRequestTarget } from '../../../../model/config/checks/http.ts';
 import type { CheckTiming } from '../../../../model/config/checks/shared-keys.ts';
 import { MAX_DATAGRAM_BYTES } from '../../../../model/config/checks/udp.ts';
 import { acceptsSilence, type CheckConfig, usesPort } from '../../../../model/config/health-check.ts';
-import { CHECK_KEYWORDS, TIMING_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { CHECK_KEYWORDS, TIMING_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { convertToPcre } from '../pcre-pattern.ts';
 import { type ConfNode, includeIf, quoteWithEscapes } from './conf-syntax.ts';
 import { createKeyWriter, type KeyWriter } from './key-writer.ts';

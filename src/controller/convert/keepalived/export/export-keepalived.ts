@@ -5,7 +5,11 @@
 
 import type { Config } from '../../../../model/config/config.ts';
 import { isSyncActive, listIpvsSysctls } from '../../../../model/config/connection-sync.ts';
-import { DIRECTOR_KEYWORDS, HOST_KEYWORDS, TOPOLOGY_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import {
+  DIRECTOR_KEYWORDS,
+  HOST_KEYWORDS,
+  TOPOLOGY_KEYWORDS,
+} from '../../../../model/config/keywords/keyword-table.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../../model/config/per-director.ts';
 import { applySyncGroupSettings } from '../../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../../model/config/virtual-service.ts';

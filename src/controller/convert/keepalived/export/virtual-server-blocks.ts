@@ -2,7 +2,7 @@
 
 import { formatPorts } from '../../../../model/address.ts';
 import { listFtpPorts } from '../../../../model/config/ftp-helper.ts';
-import { REALSERVER_KEYWORDS, SERVICE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { REALSERVER_KEYWORDS, SERVICE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import type { Listener } from '../../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';

@@ -7,7 +7,7 @@ import {
   NOTIFY_COMMANDS,
   NOTIFY_KEYWORDS,
   SCRIPT_KEYWORDS,
-} from '../../../../model/config/keywords/keepalived.ts';
+} from '../../../../model/config/keywords/keyword-table.ts';
 import type { NotifyConfig } from '../../../../model/config/schema/notify.ts';
 import type { VipConfig } from '../../../../model/config/schema/vip.ts';
 import { getVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';

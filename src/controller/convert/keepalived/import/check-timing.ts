@@ -1,7 +1,7 @@
 /** Computes the timing that keepalived uses for a checker. */
 
-import { TIMING_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { MAX_TIMER_SECONDS, type NumberRule, UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { TIMING_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
 import { formatDuration, type KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';

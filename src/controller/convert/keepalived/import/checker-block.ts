@@ -3,8 +3,8 @@
 import { type Address, getFamily } from '../../../../model/address.ts';
 import { domainName } from '../../../../model/config/checks/dns.ts';
 import { type KindName, usesPort } from '../../../../model/config/health-check.ts';
-import { CHECK_KEYWORDS, CHECKERS } from '../../../../model/config/keywords/keepalived.ts';
 import { UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { CHECK_KEYWORDS, CHECKERS } from '../../../../model/config/keywords/keyword-table.ts';
 import { hostName } from '../../../../model/config/parser/network-values.ts';
 import { type Draft, type Entry, entry, map, value } from '../../editable-yaml-tree.ts';
 import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';

@@ -1,8 +1,8 @@
 /** Converts the `global_defs { … }` blocks. */
 
 import { getFamily, isMulticast } from '../../../../model/address.ts';
-import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import {

@@ -4,6 +4,7 @@
  * explain them.
  */
 
+import type { Row } from '../../../../model/config/keywords/keyword-row.ts';
 import {
   CHECK_KEYWORDS,
   CHECKERS,
@@ -12,8 +13,7 @@ import {
   SCRIPT_KEYWORDS,
   SERVICE_KEYWORDS,
   TIMING_KEYWORDS,
-} from '../../../../model/config/keywords/keepalived.ts';
-import type { Row } from '../../../../model/config/keywords/keyword-row.ts';
+} from '../../../../model/config/keywords/keyword-table.ts';
 import {
   SKIPPED_IN_GLOBAL_DEFS,
   SKIPPED_IN_INSTANCE,

@@ -1,5 +1,5 @@
 /** Collects the notify commands of a VRRP instance, a sync group or a service. */
-import { NOTIFY_COMMANDS } from '../../../../model/config/keywords/keepalived.ts';
+import { NOTIFY_COMMANDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { areDraftsEqual, type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax, type KeywordHandlers } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, ROOT_OWNER, switchToOwner } from './commands.ts';

@@ -1,8 +1,8 @@
 /** Reads the `real_server … { … }` blocks of a virtual_server. */
 
 import { type Address, type Family, getFamily } from '../../../../model/address.ts';
-import { CHECKERS, REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { INT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { CHECKERS, REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Draft, type Entry, toPlainValue } from '../../editable-yaml-tree.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock, toAddress } from './block-reader.ts';
 import { createTimingHandlers } from './check-timing.ts';

@@ -1,6 +1,6 @@
 /** Imports the services of an IPVS table that keepalived.conf does not define. */
 
-import { REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { REALSERVER_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 import type { IpvsTable } from '../../ipvsadm/compare-tables.ts';
 import { formatListener, type IpvsDestination, type IpvsService } from '../../ipvsadm/parse-rules.ts';

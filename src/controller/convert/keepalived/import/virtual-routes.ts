@@ -1,7 +1,7 @@
 /** Converts one line of a `virtual_routes` block (alloc_route in keepalived's vrrp_iproute.c). */
 
 import { getFamily, parseAddress } from '../../../../model/address.ts';
-import { ROUTE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { ROUTE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { entry, type Item, map } from '../../editable-yaml-tree.ts';
 import { escapeSecretSyntax } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';

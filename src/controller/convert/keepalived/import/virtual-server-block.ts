@@ -1,8 +1,8 @@
 /** Reads a `virtual_server … { … }` block (keepalived.conf(5), "LVS configuration"). */
 
 import { type Family, getFamily } from '../../../../model/address.ts';
-import { SERVICE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { INT_MAX, UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
+import { SERVICE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Entry, entry, type Origin, toPlainValue } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';

@@ -1,7 +1,7 @@
 /** Builds the topology entries of a VRRP instance from the settings that keepalived really uses. */
 
 import type { Address, Family } from '../../../../model/address.ts';
-import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { getDefaultVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
 import {
   type Draft,

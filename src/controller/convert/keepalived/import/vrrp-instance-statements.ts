@@ -1,7 +1,7 @@
 /** Reads the statements of a `vrrp_instance` block in their order, as keepalived's vrrp_parser.c does. */
 
 import { type Address, getFamily, isMulticast } from '../../../../model/address.ts';
-import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
+import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { areDraftsEqual, type Draft, entry, type Origin, value } from '../../editable-yaml-tree.ts';
 import { parseAuthHmac } from './auth-hmac-block.ts';
 import { parseAuthentication } from './authentication-block.ts';

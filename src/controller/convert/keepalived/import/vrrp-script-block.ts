@@ -1,7 +1,7 @@
 /** Converts a `vrrp_script NAME { … }` block. */
 
-import { SCRIPT_KEYWORDS } from '../../../../model/config/keywords/keepalived.ts';
 import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
+import { SCRIPT_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { convertScriptWeight, TRACKER_WEIGHTS } from '../script-weight.ts';
 import { formatDuration, getBlockStatements, type KeywordHandlers, optionalEntry, readBlock } from './block-reader.ts';

@@ -328,3 +328,25 @@ export const TOPOLOGY_KEYWORDS = section(topology, '', {
 export const CHECKERS: ReadonlyMap<string, KindName> = new Map(
   Object.entries(CHECK_KEYWORDS).flatMap(([kind, { words }]) => (words === '' ? [] : [[words, kind as KindName]])),
 );
+
+/** HAProxy's words for each key, which only the errors use. */
+export const HAPROXY_WORDS: Readonly<Record<string, string>> = {
+  services: 'frontend frontends backend backends listen',
+  'services.*.listen': 'bind',
+  'services.*.scheduler': 'balance=wrr roundrobin=wrr static-rr=wrr leastconn=wlc source=sh random=twos',
+  'services.*.persistence': 'stick=6m stick-table=6m',
+  'services.*.realservers': 'server servers backend default_backend',
+  'services.*.realservers.upper_threshold': 'maxconn',
+  'services.*.checks': 'check option',
+  'services.*.checks.http': 'httpchk http-check',
+  'services.*.checks.tcp': 'tcp-check',
+  'services.*.checks.smtp': 'smtpchk',
+  'services.*.checks.script': 'external-check',
+  'services.*.checks.interval': 'inter',
+  'services.*.checks.retry_delay': 'fastinter',
+  'services.*.checks.retries': 'fall',
+  'services.*.slow_start': 'slowstart',
+  'realservers.*.rip': 'addr',
+  'check_defaults.interval': 'inter',
+  'check_defaults.retries': 'fall',
+};
