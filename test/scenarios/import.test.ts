@@ -24,7 +24,7 @@ describe('lvsctl import', () => {
     );
     expect(exitCode).toBe(0);
     expect(stderr).toMatch(
-      /^Needs your decision:\n {2}.*lb1\.conf:18: auth_pass: .*set the environment variable VRRP_PASS_SHOP to it/,
+      /^Needs your decision:\n {2}.*lb1\.conf:18: auth_pass: .*set the environment variable VRRP_PASS_SHOP to the password/,
     );
     writeFileSync(join(FOLDER, 'topology.yaml'), stdout);
     expect(await lvsctl('validate', 'topology.yaml')).toMatchObject({

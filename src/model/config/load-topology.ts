@@ -5,11 +5,11 @@
  */
 
 import type { Config } from './config.ts';
+import { formatYaml, type YamlTree } from './describe/format-yaml.ts';
 import { getParentFolder } from './file-path.ts';
-import { formatMergedTopology } from './include/format-merged-topology.ts';
 import { type IncludedFiles, readTopologyTree } from './include/read-topology-tree.ts';
 import { explainFindings } from './keywords/explain-findings.ts';
-import { listSectionNames, type Raw } from './parser/yaml-node-tree.ts';
+import { listSectionNames, type Raw, type RawScalar } from './parser/yaml-node-tree.ts';
 import { createProblemReporter } from './problem-reporter.ts';
 import { addDirectorVariants, mergePerDirectorValues } from './resolve/director-variants.ts';
 import { resolveConfig } from './resolve/resolve-config.ts';
@@ -126,4 +126,32 @@ function loadDirectorTree(root: Raw, director: string, base: string, shared: Loa
   const known = new Set(shared.findings.map(identifyFinding));
   const own = findings.filter((finding) => !known.has(identifyFinding(finding)));
   return { config, findings: own.map((finding) => ({ ...finding, message: `on ${director}: ${finding.message}` })) };
+}
+
+/**
+ * Writes a topology that consists of several files as one text, for the history and the support bundle. Scalars that
+ * came from one anchor stay aliases of each other, so that every copy of a secret can be masked.
+ */
+function formatMergedTopology(root: Raw): string {
+  const firstCopies = new Map<string, { readonly anchor: string; readonly tree: { anchor?: string } }>();
+  const convert = (raw: Raw): YamlTree => {
+    if (raw.kind === 'list') return { kind: 'list', items: raw.items.map(convert) };
+    if (raw.kind === 'map')
+      return { kind: 'map', entries: new Map([...raw.entries].map(([key, child]) => [key, convert(child)])) };
+    const { value, source, position } = raw;
+    const origin = `${position.file}:${position.line}:${position.column}:${source}`;
+    const first = firstCopies.get(origin);
+    const tree: { kind: 'scalar'; value: RawScalar['value']; source: string; anchor?: string } = {
+      kind: 'scalar',
+      value,
+      source,
+    };
+    if (first === undefined) {
+      firstCopies.set(origin, { anchor: `a${firstCopies.size}`, tree });
+      return tree;
+    }
+    first.tree.anchor = first.anchor;
+    return { ...tree, alias: first.anchor };
+  };
+  return formatYaml(convert(root));
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
-import { countStarvedDestinations } from '../../../src/model/config/mh-table.ts';
+import { countStarvedDestinations } from '../../../src/model/config/validate/scheduler-rules.ts';
 
 it.each([
   ['equal large weights', Array(100).fill(100), 0],

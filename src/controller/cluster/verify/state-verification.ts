@@ -7,15 +7,24 @@ import type { Config } from '../../../model/config/config.ts';
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
+import {
+  type DirectorView,
+  findReadState,
+  isRead,
+  isUnread,
+  listReadStates,
+  type UnreadDirector,
+} from '../../../model/status/director-view.ts';
+import { formatStaleDrainAlarm } from '../../../model/status/drain.ts';
+import { formatHoldAlarm } from '../../../model/status/master-role-blocked-alarm.ts';
+import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/trial.ts';
+import { formatSilentPeer } from '../../../model/status/unresponsive-peer-alarm.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { verifyAnnouncements } from './announcement-state.ts';
 import { verifyBlocks } from './block-state.ts';
-import { describeUnreadable, verifyDirector } from './director-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
 import { verifyServices } from './service-state.ts';
-import { createStateFinding } from './state-finding.ts';
+import { createStateFinding, type StateCode } from './state-finding.ts';
 import { verifyInstance, verifyUnlistedInstances } from './vrrp-state.ts';
 
 /** A peer counts as lost after this time, as it does in the agents. Agents send a peer sync message every second. */
@@ -69,4 +78,42 @@ function verifyPeerSync(
       [hint],
     );
   });
+}
+
+function describeUnreadable({ director, silence: cause, foreign }: UnreadDirector): VerificationFinding {
+  // SSH errors already start with the host name.
+  const isNamed = cause.startsWith(`${director}:`) || cause.startsWith(`${director} (`);
+  const message = foreign
+    ? `${director} runs ${foreign.program}, so its state is unknown`
+    : isNamed
+      ? cause
+      : `${director}: ${cause}`;
+  return createStateFinding('state.agent_unreadable', { director }, message);
+}
+
+function verifyDirector(director: string, state: AgentState, views: readonly DirectorView[]): VerificationFinding[] {
+  const { at, alarms, config, ipvs, holds = [], overrides, sync } = state;
+  // A peer that runs keepalived has no agent that could be heard. All releases word this alarm the same.
+  const expected = views
+    .filter(isUnread)
+    .flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
+  const errors = [config.error, ipvs.inSync ? ipvs.error : null].filter((error) => error !== null);
+  const newest = Math.max(...listReadStates(views).map((own) => getConfirmedConfig(own).generation));
+  const outdated = `its configuration is outdated (generation ${config.generation}, another director has ${newest}); run lvsctl apply`;
+  const syncFault = sync?.sends ? 'only sends' : sync?.hears ? 'only receives' : 'is off';
+  const texts: [StateCode, readonly string[]][] = [
+    ['state.agent_alarm', [...alarms, ...errors].filter((alarm) => !expected.some((text) => alarm.startsWith(text)))],
+    ['state.held', holds.flatMap(formatHoldAlarm)],
+    ['state.stale_drain', overrides.flatMap((override) => formatStaleDrainAlarm(override, at))],
+    [
+      'state.removal_pending',
+      ipvs.leaving.length === 0 ? [] : [`removed realservers are still draining: ${ipvs.leaving.join(', ')}`],
+    ],
+    ['state.config_outdated', config.generation < newest ? [outdated] : []],
+    ['state.config_on_trial', formatRunningTrial(state)],
+    ['state.sync_off', sync === undefined || (sync.sends && sync.hears) ? [] : [`connection sync ${syncFault}`]],
+  ];
+  return texts.flatMap(([code, own]) =>
+    [...new Set(own)].map((text) => createStateFinding(code, { director }, `${director}: ${text}`)),
+  );
 }

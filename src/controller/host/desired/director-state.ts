@@ -1,14 +1,15 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
-
-import { formatEndpoint } from '../../../model/address.ts';
+import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
 import { LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
-import { keepsConntrackEntries } from '../../../model/config/connection-tracking.ts';
+import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
+import { acceptsTcpPort, FTP_PORT, listHelperPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-key.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
+import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
@@ -22,7 +23,6 @@ import { renderBirdConfig } from './bird-config.ts';
 import type { DesiredDirector, DesiredInstance, DesiredModule, InboundTraffic } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
 import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
-import { buildNatSettings, listForwardedFamilies, listNatModules } from './director-nat.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
 import { listLayoutNotes } from './layout-notes.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';
@@ -186,5 +186,55 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...(config.services.length === 0 ? {} : listIpvsSysctls(config)),
     ...(config.services.length > 0 && keepsConntrackEntries(config) && { 'net.ipv4.vs.conntrack': '1' }),
+  };
+}
+
+/** Returns the address families in which the director forwards packets from realservers. */
+function listForwardedFamilies(config: Config): Family[] {
+  const translated = config.services.filter(
+    ({ mode, sorry }) => mode === 'nat' || (sorry?.kind === 'host' && sorry.mode === 'nat'),
+  );
+  return [...new Set([...translated.map(getServiceFamily), ...listMasqueradedFamilies(config)])].sort();
+}
+
+function listMasqueradedFamilies(config: Config): Family[] {
+  return listMasqueradedAddresses(config).map(({ rip }) => getFamily(rip));
+}
+
+function listNatRuleFamilies(config: Config): Family[] {
+  const services = config.services.filter((service) => service.sourceNat !== undefined || needsConntrackRule(service));
+  return [...services.map(getServiceFamily), ...listMasqueradedFamilies(config)];
+}
+
+/** The iptables modules are optional, because the agent uses them only if the kernel lacks nf_tables. */
+function listNatModules(config: Config): DesiredModule[] {
+  const families = listNatRuleFamilies(config);
+  const untracked = new Set(listUntrackedListeners(config).map(({ address }) => getFamily(address)));
+  const iptables = [
+    ...(families.includes(4) ? ['iptable_nat'] : []),
+    ...(families.includes(6) ? ['ip6table_nat'] : []),
+    ...(families.length > 0 ? ['xt_conntrack', 'xt_nat', 'xt_MASQUERADE'] : []),
+    ...(untracked.has(4) ? ['iptable_raw'] : []),
+    ...(untracked.has(6) ? ['ip6table_raw'] : []),
+    ...(untracked.size > 0 ? ['xt_CT'] : []),
+  ];
+  return [
+    ...(listHelperPorts(config.services).length > 0 ? [{ name: 'ip_vs_ftp', required: true }] : []),
+    ...iptables.map((name) => ({ name, required: false })),
+  ];
+}
+
+function buildNatSettings(config: Config): Pick<DesiredDirector, 'ftpHelper' | 'hasNatRules'> {
+  const ports = listHelperPorts(config.services);
+  const excludedPorts = config.services
+    .filter(({ mode, ftpPorts }) => mode === 'nat' && ftpPorts !== undefined)
+    .flatMap((service) => [
+      ...(acceptsTcpPort(service, FTP_PORT) ? [FTP_PORT] : []),
+      ...service.listen.flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : [])),
+    ])
+    .filter((port) => !ports.includes(port));
+  return {
+    ...(ports.length + excludedPorts.length > 0 && { ftpHelper: { ports, excludedPorts } }),
+    ...(listNatRuleFamilies(config).length > 0 && { hasNatRules: true }),
   };
 }

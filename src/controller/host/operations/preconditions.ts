@@ -132,7 +132,8 @@ function checkSystemd({ system }: HostFacts): string[] {
 }
 
 function describeMissingModule(name: string, { system }: HostFacts): string {
-  return `kernel module ${name} is missing; ${suggestModulePackage(system)}.`;
+  const twos = name === 'ip_vs_twos' && 'choose another scheduler, or use a kernel that has it (Linux 5.12 or later)';
+  return `kernel module ${name} is missing; ${twos || suggestModulePackage(system)}.`;
 }
 
 function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): string[] {

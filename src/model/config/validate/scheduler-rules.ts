@@ -1,7 +1,6 @@
 /** Validation rules for schedulers, their flags, and how they treat a realserver with weight 0. */
 import { compareAddresses } from '../../address.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
-import { countStarvedDestinations, MH_TABLE_SLOTS } from '../mh-table.ts';
 import { findClosestNode } from '../parser/yaml-node-tree.ts';
 import type { ProblemHint } from '../problem-reporter.ts';
 import { hasFallbackFlag } from '../resolve/virtual-service.ts';
@@ -152,3 +151,29 @@ export const SCHEDULER_RULES: readonly Rule[] = [
   { requires: [], check: warnAboutStarvedRealservers },
   { requires: [], check: checkPersistentDrainModes },
 ];
+
+/** The table size in ip_vs_mh.c with the default CONFIG_IP_VS_MH_TAB_INDEX of 12, and the weight bits that it uses. */
+const MH_TABLE_SLOTS = 4_093;
+const WEIGHT_BITS = 6;
+
+/**
+ * Counts the destinations that get no slot, and so no traffic. The destinations take their slots in turns, each as many
+ * in a row as its reduced weight, so the table can be full before the last one has had a turn.
+ * @param weights - in the order in which the destinations are added; the newest has the first turn
+ */
+export function countStarvedDestinations(weights: readonly number[]): number {
+  const used = weights.filter((weight) => weight > 0).toReversed();
+  const divisor = used.reduce(findCommonDivisor, 0);
+  const largest = used.reduce((most, weight) => Math.max(most, weight), 0) / divisor;
+  const shift = Math.max(0, 32 - Math.clz32(largest) - WEIGHT_BITS);
+  let taken = 0;
+  for (const [index, weight] of used.entries()) {
+    if (taken >= MH_TABLE_SLOTS) return used.length - index;
+    taken += Math.max(1, (weight / divisor) >> shift);
+  }
+  return 0;
+}
+
+function findCommonDivisor(left: number, right: number): number {
+  return right === 0 ? left : findCommonDivisor(right, left % right);
+}

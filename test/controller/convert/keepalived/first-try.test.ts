@@ -89,3 +89,22 @@ it.each([
 ])('an ldirectord.cf gets one message', (text) => {
   expect(listNotes(importText(text, 'ldirectord.cf'))).toEqual([expect.stringMatching(/ldirectord.*ipvsadm -Sn/)]);
 });
+
+it('lvs_timeouts is imported only if keepalived uses it', () => {
+  const readTimeout = (text) =>
+    importText(`global_defs {\n lvs_timeouts tcp 90\n}\n${text}`).topology.config.ipvs.timeoutsMs.tcp;
+  expect([instance(''), instance('lvs_sync_daemon_interface eth0'), server('')].map(readTimeout)).toEqual([
+    null,
+    90_000,
+    90_000,
+  ]);
+});
+
+it('a sorry server that is also a quiesced realserver is reported', () => {
+  const text = server('alpha\ninhibit_on_failure\nTCP_CHECK {\n}').replace(
+    'protocol TCP',
+    '$&\nsorry_server 192.0.2.21 80',
+  );
+  expect(listNotes(importText(text))).toContainEqual(expect.stringMatching(/^lost 3 sorry_server: .*weight 0/));
+  expect(listNotes(importText(text.replace('192.0.2.21', '192.0.2.9'))).join()).not.toContain('lost');
+});

@@ -28,7 +28,7 @@ const METHOD = [
   'TUN type gre csum',
   'TUN type gue',
 ];
-const SCHEDULER = ['rr', 'wrr', 'lc', 'sh', 'mh', 'dh', 'twos', 'RR'];
+const SCHEDULER = ['rr', 'wrr', 'lc', 'sh', 'mh', 'dh', 'RR'];
 const HOST_NAME = ['a.test', 'b.test', 'a.test', 'b.test', 'a.test;', '"a b"'];
 const PATHS = [...Array(3).fill(['/a', '/b', '/c']).flat(), 'a', 'http://a.test/b'];
 const VIP_OPTIONS = [...Array(8).fill(''), ' brd +', ' brd -', ' brd 10.77.1.255', ' label eth0:1', ' scope link'];

@@ -83,6 +83,17 @@ services:
     ]);
   });
 
+  it('advise another scheduler if the kernel lacks twos', () => {
+    const desired = {
+      ...lb1,
+      modules: lb1.modules.map((found) => ({ ...found, name: found.name.replace('wrr', 'twos') })),
+    };
+    const facts = { ...ready, modules: { ...ready.modules, ip_vs_twos: 'absent' } };
+    expect(checkPreconditions(desired, facts, 'check').join()).toContain(
+      'ip_vs_twos is missing; choose another scheduler',
+    );
+  });
+
   it('pass on a suitable host', () => {
     expect(checkPreconditions(lb1, ready, 'check')).toEqual([]);
   });

@@ -50,10 +50,6 @@ export function parseAddressArgument(statement: Statement, notes: ImportNotes, i
   return address;
 }
 
-export function formatDuration(ms: number): string {
-  return ms % 60_000 === 0 && ms > 0 ? `${ms / 60_000}m` : ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
-}
-
 /** Escapes `${`, so that the text is not parsed as a secret reference. */
 export function escapeSecretSyntax(text: string): string {
   return text.replaceAll('${', () => '$${');

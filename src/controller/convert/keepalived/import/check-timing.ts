@@ -1,9 +1,10 @@
 /** Computes the timing that keepalived uses for a checker. */
 
+import { formatDuration } from '../../../../model/config/duration.ts';
 import { MAX_TIMER_SECONDS, type NumberRule, UINT_MAX } from '../../../../model/config/keywords/keyword-row.ts';
 import { TIMING_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Entry, entry, type Origin } from '../../editable-yaml-tree.ts';
-import { formatDuration, type KeywordHandlers } from './block-reader.ts';
+import type { KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { createKeyHandlers, type KeyEntries, nestEntries } from './key-reader.ts';
 import { readInteger, readWholeSeconds } from './numbers.ts';

@@ -1,17 +1,12 @@
 /** Converts the `global_defs { … }` blocks. */
 
 import { getFamily, isMulticast } from '../../../../model/address.ts';
+import { formatDuration } from '../../../../model/config/duration.ts';
 import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
 import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { virtualInterfaceName } from '../../../../model/config/parser/network-values.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
-import {
-  formatDuration,
-  getBlockStatements,
-  type KeywordHandlers,
-  parseAddressArgument,
-  readBlock,
-} from './block-reader.ts';
+import { getBlockStatements, type KeywordHandlers, parseAddressArgument, readBlock } from './block-reader.ts';
 import { parseUser, SECURE_SCRIPT_USER } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { createKeyHandlers, type KeyEntries, raiseZero } from './key-reader.ts';

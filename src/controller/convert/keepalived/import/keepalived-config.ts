@@ -1,7 +1,8 @@
 /** Converts the statements of one keepalived.conf into topology entries, and adds notes for everything else. */
+
 import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import type { HostAddress } from '../../../host/facts/network.ts';
-import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
+import { type Entry, entry, map, replaceEntries } from '../../editable-yaml-tree.ts';
 import type { IpvsService } from '../../ipvsadm/parse-rules.ts';
 import { readBlock } from './block-reader.ts';
 import { parseGlobalDefs } from './global-defs-block.ts';
@@ -105,14 +106,27 @@ export function parseKeepalivedConfig(
   const context = { groups: serverGroups, scriptUser, table: host.table };
   const servers = findBlocks('virtual_server').flatMap((block) => parseVirtualServer(block, context, notes) ?? []);
   const services = buildServices(servers, new Set(instances.flatMap(({ vips }) => vips)), notes);
+  const sync = buildSyncSection(globals.syncDaemon, instances, notes);
   return {
     routerId,
     instances,
     groups,
     scripts: selectTrackedScripts(scripts, instances, notes),
-    sections: [...buildSyncSection(globals.syncDaemon, instances, notes), ...globals.sections],
+    sections: [
+      ...sync,
+      ...(servers.length + sync.length > 0 ? globals.sections : omitTimeouts(globals.sections, notes)),
+    ],
     services: applySslBlock(statements, services, notes),
   };
+}
+
+function omitTimeouts(sections: readonly Entry[], notes: ImportNotes): Entry[] {
+  const omit = (found: Entry): Entry | null => {
+    if (found.key !== 'timeouts' || found.at === null) return found;
+    notes.add('harmless', found.at, 'lvs_timeouts', 'keepalived also ignores it without a service or connection sync');
+    return null;
+  };
+  return sections.map((section) => ({ ...section, draft: replaceEntries(section.draft, omit) }));
 }
 
 const NAMED_BLOCKS: readonly string[] = [

@@ -148,6 +148,12 @@ function reportFailureHandling(
   const omega = first.quorum.find(({ key }) => key === 'on_stop')?.at;
   if (omega != null && destinations.some(({ policy }) => policy.notifyDown !== null))
     notes.add('lost', omega, 'omega', 'a stopping agent runs `quorum.down`, but not `notify.down`');
+  const { sorry } = first;
+  const isSorry = ({ address, checks, policy }: KeepalivedDestination): boolean =>
+    address === sorry?.address && checks.length > 0 && policy.startsDown && policy.quiesces;
+  const shared =
+    'keepalived can leave this realserver at weight 0 while its checks fail; lvsctl uses it as the sorry server';
+  if (sorry !== null && destinations.some(isSorry)) notes.add('lost', sorry.statement.at, 'sorry_server', shared);
   const hasFlows =
     first.protocol === 'udp' &&
     listeners[0]?.mark === null &&

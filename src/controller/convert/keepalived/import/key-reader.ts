@@ -1,4 +1,6 @@
 /** Imports the keywords whose row in the table of keywords has a form. */
+
+import { formatDuration } from '../../../../model/config/duration.ts';
 import {
   type KeyRow,
   listReadableRows,
@@ -6,7 +8,7 @@ import {
   type Section,
 } from '../../../../model/config/keywords/keyword-row.ts';
 import { type Entry, entry, map, toPlainValue } from '../../editable-yaml-tree.ts';
-import { formatDuration, type KeywordHandlers } from './block-reader.ts';
+import type { KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { readInteger, readSeconds, readSwitch, readWholeSeconds } from './numbers.ts';
 import type { Statement } from './statement-parser.ts';

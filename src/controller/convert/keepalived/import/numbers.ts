@@ -2,8 +2,9 @@
  * Reads numbers and switches as keepalived does (lib/parser.c). Most keywords accept a number that is followed by other
  * characters, and all of them ignore a number outside their range.
  */
+
+import { formatDuration } from '../../../../model/config/duration.ts';
 import { INT_MAX, type NumberRule, type Range } from '../../../../model/config/keywords/keyword-row.ts';
-import { formatDuration } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { toSwitch } from './switches.ts';

@@ -1,8 +1,9 @@
 /** Converts `persistence_timeout` and `persistence_granularity` of a virtual_server (check_parser.c). */
 import { addressToBytes, type Family, getFamily, parseAddress } from '../../../../model/address.ts';
+import { formatDuration } from '../../../../model/config/duration.ts';
 import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import { type Entry, entry, map, type Origin } from '../../editable-yaml-tree.ts';
-import { formatDuration, type KeywordHandlers } from './block-reader.ts';
+import type { KeywordHandlers } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { readInteger, readWholeSeconds, reportIgnored } from './numbers.ts';
 import type { Statement } from './statement-parser.ts';

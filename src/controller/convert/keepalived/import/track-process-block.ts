@@ -1,14 +1,9 @@
 /** Converts a `vrrp_track_process NAME { … }` block (vrrp_parser.c and track_process.c in keepalived). */
 
+import { formatDuration } from '../../../../model/config/duration.ts';
 import type { NumberRule } from '../../../../model/config/keywords/keyword-row.ts';
 import { type Entry, entry, values } from '../../editable-yaml-tree.ts';
-import {
-  escapeSecretSyntax,
-  formatDuration,
-  getBlockStatements,
-  type KeywordHandlers,
-  readBlock,
-} from './block-reader.ts';
+import { escapeSecretSyntax, getBlockStatements, type KeywordHandlers, readBlock } from './block-reader.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { readInteger, readSeconds, reportIgnored } from './numbers.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';

@@ -1,6 +1,7 @@
 /** Builds the topology entries of a VRRP instance from the settings that keepalived really uses. */
 
 import type { Address, Family } from '../../../../model/address.ts';
+import { formatDuration } from '../../../../model/config/duration.ts';
 import { INSTANCE_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { getDefaultVirtualInterfaceName } from '../../../../model/config/virtual-mac.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from '../../editable-yaml-tree.ts';
 import type { HmacSettings } from './auth-hmac-block.ts';
 import type { Authentication } from './authentication-block.ts';
-import { escapeSecretSyntax, formatDuration } from './block-reader.ts';
+import { escapeSecretSyntax } from './block-reader.ts';
 import { type KeyEntries, nestEntries, raiseZero } from './key-reader.ts';
 import type { NotifyCommands } from './notify-commands.ts';
 import type { Statement } from './statement-parser.ts';

@@ -1,10 +1,11 @@
 /** Converts a `vrrp_script NAME { … }` block. */
 
+import { formatDuration } from '../../../../model/config/duration.ts';
 import { MAX_TIMER_SECONDS } from '../../../../model/config/keywords/keyword-row.ts';
 import { SCRIPT_KEYWORDS } from '../../../../model/config/keywords/keyword-table.ts';
 import { type Entry, entry, map } from '../../editable-yaml-tree.ts';
 import { convertScriptWeight, TRACKER_WEIGHTS } from '../script-weight.ts';
-import { formatDuration, getBlockStatements, type KeywordHandlers, optionalEntry, readBlock } from './block-reader.ts';
+import { getBlockStatements, type KeywordHandlers, optionalEntry, readBlock } from './block-reader.ts';
 import { buildRunAsEntries, parseCommand, parseUser } from './commands.ts';
 import type { ImportNotes } from './import-notes.ts';
 import { createKeyHandlers, type KeyEntries, nestEntries } from './key-reader.ts';
