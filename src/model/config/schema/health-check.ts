@@ -17,10 +17,10 @@ export type RawCheck = { readonly kind: KindName } & ParsedRecord<typeof sharedC
   };
 
 const KINDS = Object.keys(CHECK_KINDS) as KindName[];
-// Shortest first.
-const BARE_KINDS = KINDS.filter((kind) => CHECK_KINDS[kind].isBare).sort(
-  (a, b) => a.length - b.length || a.localeCompare(b),
-);
+// Shortest first. `localeCompare` would load ICU's tables into the agent.
+const BARE_KINDS = KINDS.filter((kind) => CHECK_KINDS[kind].isBare)
+  .sort()
+  .sort((a, b) => a.length - b.length);
 const EXPECTED = `a check: { KIND: argument, … }, where KIND is one of ${KINDS.join(', ')}; or just one of the words ${BARE_KINDS.join(', ')}`;
 
 function parseCheck(raw: Raw, findings: Finding[]): RawCheck | undefined {
