@@ -40,7 +40,7 @@ describe('a keyword without its value', () => {
     const { topology, notes } = importText(text);
     expect(topology).toBeNull();
     expect(notes.filter(({ kind }) => kind === 'wrong')).toMatchObject([
-      { what: keyword, why: /refuses the whole file/ },
+      { what: keyword, why: expect.stringContaining('refuses the whole file') },
     ]);
   });
 
@@ -59,7 +59,7 @@ it.each(['MY_VIP', '<vip>/24 dev eth0', '${VIP}'])('the placeholder %s for the o
 it.each(['protocol static', 'proto 4'])('a route with %s is imported with a note', (words) => {
   const result = importText(instance(`virtual_routes {\n 0.0.0.0/0 via 192.0.2.129 ${words} dev eth0\n}`));
   expect(result.topology.config.instances[0].routes).toMatchObject([{ via: '192.0.2.129', interface: 'eth0' }]);
-  expect(result.notes.filter(({ what, kind }) => kind === 'lost' || what === words)).toMatchObject([
+  expect(result.notes.filter(({ what, kind }) => kind === 'lost' || what.startsWith('protocol'))).toMatchObject([
     { kind: 'decide' },
   ]);
 });
@@ -107,4 +107,15 @@ it('a sorry server that is also a quiesced realserver is reported', () => {
   );
   expect(listNotes(importText(text))).toContainEqual(expect.stringMatching(/^lost 3 sorry_server: .*weight 0/));
   expect(listNotes(importText(text.replace('192.0.2.21', '192.0.2.9'))).join()).not.toContain('lost');
+});
+
+it('a route on an interface named proto keeps it', () => {
+  const { topology } = importText(instance('virtual_routes {\n 10.0.0.0/8 via 192.0.2.1 dev proto\n}'));
+  expect(topology.config.instances[0].routes).toMatchObject([{ interface: 'proto' }]);
+});
+
+it('a placeholder for an address that is not advertised does not become a VIP', () => {
+  const result = importText(instance('virtual_ipaddress_excluded {\n MY_VIP\n}', ''));
+  expect(result.topology.text).not.toContain('MY_VIP');
+  expect(listNotes(result)).toContainEqual(expect.stringMatching(/^lost \d+ MY_VIP/));
 });

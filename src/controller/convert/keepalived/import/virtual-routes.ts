@@ -39,9 +39,9 @@ type Settings = Map<string, string | number | boolean>;
 export function parseRoute(line: Statement, notes: ImportNotes): Item | undefined {
   const { at, words } = line;
   const addLoss = (why: string): void => notes.add('lost', at, `virtual_routes ${formatStatement(line)}`, why);
-  const label = words.findIndex((word) => word === 'protocol' || word === 'proto');
-  const { settings, unsupported } = readWords(label < 0 ? words : words.toSpliced(label, 2));
-  if (label >= 0) notes.add('decide', at, words.slice(label, label + 2).join(' '), PROTOCOL_REASON);
+  const { settings, unsupported } = readWords(words);
+  const protocol = settings.get('protocol');
+  if (protocol !== undefined) notes.add('decide', at, `protocol ${protocol}`, PROTOCOL_REASON);
   const essential = unsupported.find((word) => ESSENTIAL_OPTIONS.includes(word));
   if (essential !== undefined || !settings.has('destination')) {
     addLoss(essential === undefined ? 'expected a destination' : `lvsctl does not support a route with ${essential}`);
@@ -86,7 +86,7 @@ function readWords(words: readonly string[]): { settings: Settings; unsupported:
   const unsupported: string[] = [];
   const rest = words.filter((word) => !FILLERS.includes(word));
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const key = VALUE_KEYS.get(word);
+    const key = /^proto(col)?$/.test(word) ? 'protocol' : VALUE_KEYS.get(word);
     if (key !== undefined) settings.set(key, convertValue(key, rest.shift() ?? ''));
     else if (FLAGS.includes(word)) settings.set(word, true);
     else if (isDestination(word) && !settings.has('destination')) settings.set('destination', escapeSecretSyntax(word));

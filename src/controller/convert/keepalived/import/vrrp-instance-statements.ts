@@ -76,7 +76,7 @@ function createAddressHandlers(state: InstanceState, vipContext: VipContext, not
     for (const line of getBlockStatements(statement)) {
       const vip = parseVip(line, vipContext, notes);
       if (vip !== undefined) make(vip.draft, vip.address, line.at);
-      else if (toAddress(line.words[0]) === undefined)
+      else if (statement.words[0] === 'virtual_ipaddress' && toAddress(line.words[0]) === undefined)
         state.placeholders.push({ draft: value(escapeSecretSyntax(line.words[0] ?? '')), at: line.at });
     }
   };
