@@ -18,6 +18,13 @@ export const SOAK_ONLY = {
     'ssh-tokens',
     'uutils',
   ],
-  netns: ['dead-gateway', 'refusal-rules', 'vrrp-many-instances', 'vrrp-pinned', 'vrrp-virtual-mac'],
+  netns: [
+    'dead-gateway',
+    'refusal-rules',
+    'vrrp-invalid-input',
+    'vrrp-many-instances',
+    'vrrp-pinned',
+    'vrrp-virtual-mac',
+  ],
   lab: LAB_ORDER.filter((name) => !QUICK_LAB_FILES.includes(name)),
 };
