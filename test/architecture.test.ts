@@ -21,6 +21,7 @@ const STATUS = 'model/status';
 /** Small definitions that every layer of a program may use. */
 const SHARED_FILES = [
   'model/command-environment.ts',
+  'model/keepalived-calls.ts',
   'model/destination-label.ts',
   ADDRESS,
   'model/firewall-constants.ts',
@@ -89,6 +90,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
 
   [ADDRESS]: { imports: [], packages: ['ipaddr.js'] },
   'model/command-environment.ts': { imports: [] },
+  'model/keepalived-calls.ts': { imports: [] },
   'model/destination-label.ts': { imports: [] },
   'model/firewall-constants.ts': { imports: [] },
   'model/input-limits.ts': { imports: [] },

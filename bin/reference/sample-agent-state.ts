@@ -95,9 +95,32 @@ export const SAMPLE_STATE: AgentState = {
   overrides: [{ realserver: 'web1', service: null, weight: 1, owner: 'ops', reason: null, since: 0, until: null }],
   exchange: { key: null, peers: [{ director: 'lb2', address: '192.0.2.12', heardAt: 0, generation: 1, agrees: true }] },
   bgp: {
-    announcements: [{ name: 'wide', vips: [], state: 'announced', reason: null, since: 0, tableDigest: '' }],
+    announcements: [
+      {
+        name: 'wide',
+        vips: [],
+        state: 'announced',
+        reason: null,
+        since: 0,
+        tableDigest: '',
+        trackers: [{ kind: 'script', name: 'dns', weight: 0, state: 'up', isDown: false, error: null }],
+      },
+    ],
     sessions: [{ peer: 'router', address: '192.0.2.1', isEstablished: true, detail: '', bfd: 'up', exported: [] }],
     problem: null,
   },
+  commands: [
+    {
+      kind: 'instance',
+      name: 'public',
+      instances: ['public'],
+      role: 'MASTER',
+      progress: 'finished',
+      running: null,
+      failures: [],
+      endedLate: null,
+      confirmation: null,
+    },
+  ],
   alarms: [],
 };

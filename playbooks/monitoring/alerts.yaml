@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: 'an unknown host is using the VRID or a VIP of VRRP instance {{ $labels.vrrp_instance }}'
           runbook: docs/runbooks.md#lvsforeignvrrp
+      - alert: LvsMasterCommandFailed
+        expr: >-
+          lvs_notify_master_failed == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'a notify command of {{ $labels.name }} has failed on its MASTER {{ $labels.instance }}: its VIPs may be unreachable'
+          runbook: docs/runbooks.md#lvsmastercommandfailed
       - alert: LvsNoQuorum
         expr: >-
           lvs_service_quorum == 0

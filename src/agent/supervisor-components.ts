@@ -100,7 +100,12 @@ export class Components {
     });
     const createDigester = () =>
       this.#hashTables.createDigester(this.ipvsController.desiredServices, this.view.table.entries);
-    this.announcer = new Announcer({ ...options, createDigester, onChange });
+    this.announcer = new Announcer({
+      ...options,
+      createDigester,
+      listTrackers: (own) => this.trackers.listAnnounced(own),
+      onChange,
+    });
     this.checks = this.#createChecks(options, events);
     this.ipvsController = this.#createIpvsController(options, events);
     this.pathProber = this.#createPathProber(options);
@@ -114,7 +119,8 @@ export class Components {
     this.blocks = new BlockManager({ ...options, onChange });
     this.peerSync = this.#createPeerSync(options, events);
     this.holdManager = new HoldManager({ ...options, onChange: events.onHoldChange });
-    this.roles = new RoleKeeper({ ...options, holdManager: this.holdManager, vrrpClient, onChange });
+    const onReclaim = (instance: string): void => this.notifications.onRivalGone(instance);
+    this.roles = new RoleKeeper({ ...options, holdManager: this.holdManager, vrrpClient, onReclaim, onChange });
     this.resync = new ResyncManager({
       ...options,
       keys: () => this.peerSync.keys,
@@ -124,8 +130,10 @@ export class Components {
     });
     const paths = { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` };
     this.keyRotation = new KeyRotator({ ...options, paths, send: (message) => vrrpClient.send(message) });
-    this.trackers = new Trackers({ ...options, prober: this.checks.prober, vrrpClient });
-    this.notifications = new NotificationDispatcher({ ...options, prober: this.checks.prober });
+    const { prober } = this.checks;
+    this.trackers = new Trackers({ ...options, prober, vrrpClient, onTrackerChange: () => this.announcer.update() });
+    const listAlertingTrackers = () => this.trackers.listAlerting(this.view);
+    this.notifications = new NotificationDispatcher({ ...options, prober, listAlertingTrackers });
     this.handOvers = this.#createHandOvers(options);
   }
 

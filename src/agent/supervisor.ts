@@ -204,6 +204,7 @@ export class Supervisor {
     roles.updateGuard();
     this.components.sysctlMonitor.check();
     this.components.servedListeners.save();
+    this.components.notifications.checkConditions();
     roles.updateReadiness();
     this.#updateTrial();
   }
@@ -267,6 +268,8 @@ export class Supervisor {
     handOvers.onReport(instances);
     notifications.onReport(instances);
     if (transitions.length === 0) {
+      // The peers must learn of a tracker at once, because they wait only briefly before they rely on this director.
+      if (instances.some(({ trackers }) => trackers?.some(({ onFail }) => onFail))) roles.updateStepDown();
       roles.updateHolds();
       return;
     }

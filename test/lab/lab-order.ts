@@ -56,6 +56,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['keepalived-differential'],
   ['keepalived-generated'],
   ['scripts'],
+  ['applications'],
   ['nat-layouts'],
   ['examples-under-load'],
   ['containers'],

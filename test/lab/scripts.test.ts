@@ -88,6 +88,9 @@ describe('before the agent is installed', () => {
   it('a trial has the rights that the agent will give a command', async () => {
     const passed = { outcome: 'passed' };
     expect(await runTrial(`a=%n; ping -c 1 127.0.0.1 && [ "\${a}$a" = "%""n%""n" ]`)).toEqual(passed);
+    const env = { TOKEN: { source: 'literal', value: "t0p's3cret" } };
+    const line = 'echo "$TOKEN" >&2; exit 1';
+    expect(await runTrial(line, { env })).toMatchObject({ problem: expect.stringMatching(/code 1: \*\*\*$/) });
     expect(await runTrial('killall -0 nginx', ROOT)).toEqual(passed);
     expect(await runTrial('killall -0 nginx')).toMatchObject({ outcome: 'failed', exitCode: 1 });
     expect(await runTrial('touch /etc/trial', ROOT)).toMatchObject({

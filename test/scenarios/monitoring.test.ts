@@ -30,6 +30,7 @@ async function promtool(...args: string[]): Promise<{ readonly output: string; r
 
 const state = agentState({
   bgp: buildState('lb1').bgp,
+  commands: [{ kind: 'instance', name: 'public', role: 'MASTER', failures: [], endedLate: null, confirmation: null }],
   exchange: { key: 'k', peers: [{ director: 'lb2', address: '10.77.1.12', heardAt: 1, generation: 3, agrees: true }] },
   policies: [
     {
@@ -145,6 +146,9 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsVrrpLate: [[formatSeries('lb1', 'lvs_vrrp_lateness_last_seconds'), '0.4x2880']],
   LvsFlapping: [[formatSeries('lb1', 'lvs_vrrp_transitions_total', 'vrrp_instance="public"'), '0+1x2880']],
   LvsForeignVrrp: [[formatSeries('lb1', 'lvs_vrrp_strangers', 'vrrp_instance="public"'), '1x2880']],
+  LvsMasterCommandFailed: [
+    [formatSeries('lb1', 'lvs_notify_master_failed', 'kind="instance",name="public"'), '1x2880'],
+  ],
   LvsNoQuorum: [[formatSeries('lb1', 'lvs_service_quorum', 'service="http"'), '0x2880']],
   LvsFailOpen: [[formatSeries('lb1', 'lvs_service_fail_open', 'service="http"'), '2x2880']],
   LvsRealserverDown: [

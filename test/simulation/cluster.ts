@@ -8,7 +8,16 @@ import {
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
 import { Director } from './director.ts';
 import { Network, toSegment } from './network.ts';
-import { CLOSED_PORT, DEFAULT_SETTINGS, GATEWAY, loadConfig, REALSERVERS } from './topology.ts';
+import {
+  CLOSED_PORT,
+  DEFAULT_SETTINGS,
+  GATEWAY,
+  loadConfig,
+  REALSERVERS,
+  ROUTED_VIP,
+  SECOND_VIP,
+  VIP,
+} from './topology.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 export const TICK_MS = 500;
@@ -26,6 +35,8 @@ export class Cluster {
   readonly lines = [];
   /** Each function says whether a realserver refuses a director. */
   readonly outages = new Set();
+  /** Each function gives the fault of a director's proxy, `dead` or `frozen`, if it has one. */
+  readonly proxyFaults = new Set();
   /** The newest configuration that an operator has begun to install. */
   stored;
   /** How long a kernel takes to list its connections, and when one last did that. */
@@ -49,6 +60,9 @@ export class Cluster {
       const service = { port, realservers: realservers.map(({ name }) => name) };
       this.vips.set(address, [...(this.vips.get(address) ?? []), service]);
     }
+    if (!this.settings.hasServices)
+      for (const vip of { bgp: [ROUTED_VIP], 'two-instances': [VIP, SECOND_VIP] }[this.settings.kind] ?? [VIP])
+        this.vips.set(vip, []);
     this.#tick();
   }
 
@@ -109,6 +123,11 @@ export class Cluster {
     return this.network.connects(name, 'realservers', 'eth2');
   }
 
+  getProxyState({ name }) {
+    const faults = this.settings.hasProxy ? [...this.proxyFaults] : [];
+    return faults.map((getFault) => getFault(name)).find(Boolean) ?? 'up';
+  }
+
   /** Whether the director has the VIP as MASTER, or announces it. */
   claims(director, vip) {
     if (this.settings.kind !== 'bgp') return director.holds(vip);
@@ -131,10 +150,13 @@ export class Cluster {
     return destinations.filter(({ weight }) => weight > 0).map(({ address }) => toRealserver(address));
   }
 
-  /** Whether each service of the VIP has a working realserver in the director's table. */
+  /** Whether the director's proxy answers, and each service of the VIP has a working realserver in its table. */
   forwards(director, vip) {
     const isWorking = (realserver) => this.works(director, realserver);
-    return this.vips.get(vip).every(({ port }) => this.listWeighted(director, vip, port).some(isWorking));
+    const hasRealservers = this.vips
+      .get(vip)
+      .every(({ port }) => this.listWeighted(director, vip, port).some(isWorking));
+    return hasRealservers && this.getProxyState(director) === 'up';
   }
 
   isServed(vip) {
@@ -149,7 +171,8 @@ export class Cluster {
   #tick() {
     this.time.after(TICK_MS, () => this.#tick());
     for (const { vips } of this.stored.config.instances) this.#resolve(vips[0].address);
-    if (this.settings.hasClients) for (const vip of this.vips.keys()) this.#sendRequests(vip);
+    if (this.settings.hasClients && this.settings.hasServices)
+      for (const vip of this.vips.keys()) this.#sendRequests(vip);
     this.onTick();
   }
 

@@ -204,7 +204,15 @@ export class Director {
       createProbe: (spec) => () => cluster.probe(this, spec, sleep),
       createChannels: () => [],
       bird: { ask: async (command) => cluster.askBird(this, command), close() {} },
-      processTable: {},
+      processTable: {
+        listProcessIds: async () => ['1'],
+        readProcessWords: async () => (cluster.getProxyState(this) === 'dead' ? [] : ['proxy']),
+      },
+      runScript: async ({ timeoutMs }) => {
+        const state = cluster.getProxyState(this);
+        await sleep(state === 'frozen' ? timeoutMs : 10);
+        return state === 'up' ? undefined : `the proxy is ${state}`;
+      },
       release: { hash: 'aa', version: 'development' },
       configPath: CONFIG,
       stateFolder: '/state',

@@ -1,6 +1,7 @@
 /**
  * The faults and commands of a story. `begin` returns the function that ends the fault. `isHarmless` marks those that
- * must move nothing, and `isShared` those that all directors see.
+ * must move nothing, and `isShared` those that all directors see. `needs` names the setting without which the fault
+ * cannot happen.
  */
 import fc from 'fast-check';
 
@@ -141,6 +142,7 @@ export const FAULTS = {
     },
   },
   outage: {
+    needs: 'hasServices',
     weight: 3,
     fields: { realservers: fc.constantFrom(...GROUPS) },
     isShared: true,
@@ -149,13 +151,30 @@ export const FAULTS = {
       include(cluster.outages, (_name, realserver) => realservers.includes(realserver)),
   },
   refusal: {
+    needs: 'hasServices',
     weight: 3,
     fields: { director, realservers: fc.constantFrom(...GROUPS) },
     describe: ({ own, realservers }) => `${realservers.join(', ')} refuse ${own.name}`,
     begin: ({ cluster, own, realservers }) =>
       include(cluster.outages, (name, realserver) => name === own.name && realservers.includes(realserver)),
   },
+  proxy: {
+    weight: 6,
+    needs: 'hasProxy',
+    fields: { director, state: fc.constantFrom('dead', 'frozen') },
+    describe: ({ own, state }) => `the proxy of ${own.name} is ${state}`,
+    begin: ({ cluster, own, state }) => include(cluster.proxyFaults, (name) => name === own.name && state),
+  },
+  proxies: {
+    weight: 3,
+    needs: 'hasProxy',
+    fields: { state: fc.constantFrom('dead', 'frozen') },
+    isShared: true,
+    describe: ({ state }) => `the proxies of all directors are ${state}`,
+    begin: ({ cluster, state }) => include(cluster.proxyFaults, () => state),
+  },
   drain: {
+    needs: 'hasServices',
     weight: 2,
     fields: { director, isLocal: fc.boolean(), realserver: fc.constantFrom('web1', 'web3') },
     isShared: true,
@@ -164,6 +183,7 @@ export const FAULTS = {
       operator.order('drain', realserver, isLocal ? [own] : cluster.directors),
   },
   block: {
+    needs: 'hasServices',
     fields: { director, isLocal: fc.boolean() },
     isHarmless: true,
     describe: ({ own, isLocal }) => `a client is blocked${isLocal ? ` through ${own.name}` : ''}`,
@@ -193,6 +213,7 @@ export const FAULTS = {
     begin: ({ operator, changesVrid, count }) => operator.rollouts.apply({ changesVrid, count }),
   },
   trial: {
+    needs: 'hasServices',
     weight: 5,
     fields: {
       changesVrid: fc.constantFrom(false, false, true),
@@ -221,10 +242,10 @@ function anyOf(entries) {
 }
 
 /** Most faults excuse a move, so some stories have none of those. */
-export const anyFaults = fc.oneof(
-  { weight: 6, arbitrary: anyOf(Object.entries(FAULTS)) },
-  {
-    weight: 1,
-    arbitrary: anyOf(Object.entries(FAULTS).filter(([, { isHarmless, isShared }]) => isHarmless || isShared)),
-  },
-);
+export function anyFaults(settings) {
+  const possible = Object.entries(FAULTS).filter(([, { needs }]) => needs === undefined || settings[needs]);
+  return fc.oneof(
+    { weight: 6, arbitrary: anyOf(possible) },
+    { weight: 1, arbitrary: anyOf(possible.filter(([, { isHarmless, isShared }]) => isHarmless || isShared)) },
+  );
+}

@@ -12,7 +12,13 @@ const REACTION_MS = 2_000;
 /** The time bounds, with the formulas of the manual. */
 export function computeBounds({ instances, services }) {
   const masterDownMs = 4 * (instances[0]?.advertIntervalMs ?? 0);
-  const { intervalMs, timeoutMs, retries, retryDelayMs } = services[0].realservers[0].checks[0].timing;
+  // A tracked script with the default settings runs every second, and must fail twice.
+  const {
+    intervalMs = 1_000,
+    timeoutMs = 1_000,
+    retries = 1,
+    retryDelayMs = 0,
+  } = services[0]?.realservers[0].checks[0].timing ?? {};
   const detectionMs = intervalMs + (1 + retries) * timeoutMs + retries * retryDelayMs;
   return {
     agreeMs: 3_000 + 2 * masterDownMs,
@@ -174,11 +180,20 @@ export class Promises {
     return this.#hasFailed(own, vip) || emptyMs > 3_000;
   }
 
-  /** Whether all realservers of a service have refused the director for the detection time. A pause stops the checks. */
+  /** Whether the proxy, or all realservers of a service, have refused the director for the detection time. A pause stops the checks. */
   #hasFailed(own, vip) {
     const isDead = ({ realservers }) => !realservers.some((name) => this.#cluster.works(own, name));
-    const isFailing = own.processes.supervisor?.state !== 'paused' && this.#cluster.vips.get(vip).some(isDead);
-    return isFailing && this.#lasts(`${own.name} fails ${vip}`) > this.bounds.knowMs;
+    const causes = {
+      realservers: this.#cluster.vips.get(vip).some(isDead),
+      proxy: this.#cluster.getProxyState(own) !== 'up',
+    };
+    const lasting = Object.keys(causes).filter(
+      (cause) =>
+        causes[cause] &&
+        own.processes.supervisor?.state !== 'paused' &&
+        this.#lasts(`${own.name} fails ${vip} ${cause}`) > this.bounds.knowMs,
+    );
+    return lasting.length > 0;
   }
 
   #checkOrder({ kind, subject, confirmed }) {
@@ -223,7 +238,8 @@ export class Promises {
   #canServe(own, vip) {
     const isUsable = (name) => this.#cluster.works(own, name) && !this.#operator.hasOrder('drain', name);
     const hasQuorum = ({ realservers }) => realservers.some(isUsable);
-    return this.#cluster.reachesClients(own) && this.#cluster.vips.get(vip).every(hasQuorum);
+    const hasProxy = this.#cluster.getProxyState(own) === 'up';
+    return hasProxy && this.#cluster.reachesClients(own) && this.#cluster.vips.get(vip).every(hasQuorum);
   }
 
   /** Returns for how long this has been called at every tick with the same name. */

@@ -1,9 +1,11 @@
 /** A story is a cluster and a list of faults. Playing it gives the same result every time. */
+
 import fc from 'fast-check';
 import { Cluster } from './cluster.ts';
 import { anyFaults, FAULTS } from './faults.ts';
 import { Operator } from './operator.ts';
 import { Promises } from './promises.ts';
+import { DEFAULT_SETTINGS } from './topology.ts';
 
 /** The cluster has elected its MASTER by this time, which is second 0 of the story. */
 const START_S = 10;
@@ -26,11 +28,18 @@ const anySettings = fc.record({
   hasLargeTable: oneIn(8),
 });
 
-export const anyStory = fc.record({
-  settings: anySettings,
-  faults: anyFaults,
-  seed: fc.noShrink(fc.nat()),
-});
+const anyStoryWith = (purpose) =>
+  fc.record({
+    settings: anySettings.map((settings) => ({ ...settings, ...purpose })),
+    faults: anyFaults({ ...DEFAULT_SETTINGS, ...purpose }),
+    seed: fc.noShrink(fc.nat()),
+  });
+
+export const anyStory = fc.oneof(
+  { weight: 6, arbitrary: anyStoryWith({}) },
+  { weight: 1, arbitrary: anyStoryWith({ hasProxy: true }) },
+  { weight: 1, arbitrary: anyStoryWith({ hasProxy: true, hasServices: false }) },
+);
 
 export async function startCluster(settings, seed = 1) {
   const cluster = new Cluster(settings, seed);

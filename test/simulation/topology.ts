@@ -14,6 +14,9 @@ export const DEFAULT_SETTINGS = {
   hasClients: true,
   /** Whether a resync takes more than a minute. */
   hasLargeTable: false,
+  /** Whether the VIPs also need a program on the director, which a script and a process tracker watch. */
+  hasProxy: false,
+  hasServices: true,
 };
 
 export const REALSERVERS = { web1: '10.9.1.21', web2: '10.9.1.22', web3: '10.9.1.23', api1: '10.9.1.24' };
@@ -32,7 +35,7 @@ export function loadConfig(settings, generation = 1, vrid = 51, hasTypo = false)
 }
 
 function buildTopology(settings, generation, vrid, hasTypo) {
-  const { kind, directors, failsOpen, hasFastChecks } = settings;
+  const { kind, directors, failsOpen, hasFastChecks, hasProxy, hasServices } = settings;
   const numbers = Array.from({ length: directors }, (_, index) => index + 1);
   const [isNat, vip] = [kind === 'sync-group', kind === 'bgp' ? ROUTED_VIP : VIP];
   const service = {
@@ -44,6 +47,10 @@ function buildTopology(settings, generation, vrid, hasTypo) {
     name,
     { rip, weight: name === 'web1' ? generation : 1, ...(isNat && { gateway: GATEWAY }) },
   ]);
+  const services = {
+    web: { ...service, listen: `${vip}:80`, realservers: ['web1', 'web2', 'web3'] },
+    api: { ...service, listen: `${kind === 'two-instances' ? SECOND_VIP : vip}:81`, realservers: ['api1'] },
+  };
   return {
     cluster: 'test',
     directors: Object.fromEntries(
@@ -51,17 +58,21 @@ function buildTopology(settings, generation, vrid, hasTypo) {
     ),
     realservers: Object.fromEntries(realservers),
     ...(hasFastChecks && { check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms' } }),
-    services: {
-      web: { ...service, listen: `${vip}:80`, realservers: ['web1', 'web2', 'web3'] },
-      api: { ...service, listen: `${kind === 'two-instances' ? SECOND_VIP : vip}:81`, realservers: ['api1'] },
-    },
+    ...(hasServices && { services }),
+    ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] } } }),
     ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers, vrid)),
   };
 }
 
-function buildVrrp({ kind, preempts, usesMulticast }, numbers, vrid) {
+function buildVrrp({ kind, preempts, usesMulticast, hasProxy }, numbers, vrid) {
+  const watched = [{ name: 'proxy', on_fail: 'hand_over' }];
   const prefer = numbers.map((number) => `lb${number}`);
-  const shared = { prefer, preempt: preempts, ...(usesMulticast && { transport: 'multicast' }) };
+  const shared = {
+    prefer,
+    preempt: preempts,
+    ...(usesMulticast && { transport: 'multicast' }),
+    ...(hasProxy && { track: { scripts: watched, processes: watched } }),
+  };
   const vrrp = { public: { ...shared, vrid, vips: [VIP] } };
   if (kind === 'two-instances') vrrp.second = { ...shared, vrid: 50, vips: [SECOND_VIP], prefer: prefer.toReversed() };
   if (kind !== 'sync-group') return { vrrp };
@@ -69,7 +80,10 @@ function buildVrrp({ kind, preempts, usesMulticast }, numbers, vrid) {
   return { vrrp, sync_groups: { both: ['public', 'gateway'] } };
 }
 
-function buildBgp({ withdraws }) {
-  const announce = { public: { vips: [ROUTED_VIP], ...(withdraws && { on_quorum_loss: 'withdraw' }) } };
+function buildBgp({ withdraws, hasProxy }) {
+  const track = { scripts: ['proxy'], processes: ['proxy'] };
+  const announce = {
+    public: { vips: [ROUTED_VIP], ...(withdraws && { on_quorum_loss: 'withdraw' }), ...(hasProxy && { track }) },
+  };
   return { bgp: { asn: 64_513, peers: { router: { address: '10.9.0.254', asn: 64_512 } }, announce } };
 }

@@ -21,6 +21,7 @@ const USAGE = `usage: lvs-agent ctl status
        lvs-agent ctl block ADDRESS[/PREFIX]… [--reason TEXT] [--for 1h] [--force]
        lvs-agent ctl unblock ADDRESS[/PREFIX]…
        lvs-agent ctl failover INSTANCE
+       lvs-agent ctl retry INSTANCE
        lvs-agent ctl withdraw [--reason TEXT] [--force]
        lvs-agent ctl announce
        lvs-agent ctl hold [INSTANCE] [--reason TEXT] [--minutes N]
@@ -189,6 +190,7 @@ function buildBody(verb: string, names: readonly string[], options: Options): ob
     announce: takesOnly(names, options) ? {} : undefined,
     hold: otherNames.length > 0 ? undefined : { instance: firstName, owner: getOwner(), reason, forMs },
     release: otherNames.length > 0 ? undefined : { instance: firstName },
+    retry: firstName !== null && takesOnly(otherNames, options) ? { instance: firstName } : undefined,
     record: names.join() === 'start' || names.join() === 'stop' ? { on: firstName === 'start' } : undefined,
   };
   return Object.hasOwn(bodies, verb) ? bodies[verb] : undefined;

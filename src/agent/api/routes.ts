@@ -7,6 +7,7 @@ import { compactState } from '../../model/status/compact-state.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import type { ActiveConfig, InstallMode } from '../config/active-config.ts';
 import { parseConfigRequest } from '../config/config-changes.ts';
+import { listLocalInstances } from '../decisions/local-instances.ts';
 import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../failover/takeover-hold-schema.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
 import { HttpError } from '../runtime/http-error.ts';
@@ -68,6 +69,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/withdraw': { POST: ({ announcer, clock }, { body }) => withdraw(announcer, body, clock.wall()) },
   '/v1/announce': { POST: ({ announcer }) => announce(announcer) },
   '/v1/yield': { POST: stepDown },
+  '/v1/retry': { POST: retryCommands },
   '/v1/hold': { POST: hold },
   '/v1/release': { POST: release },
   '/v1/probe': { POST: probePaths },
@@ -253,6 +255,13 @@ function stepDown({ vrrp }: ApiContext, { body }: ApiRequest): ApiResponse {
   const { instance } = validate(z.object({ instance: z.string() }), body, 'yield');
   vrrp.stepDown(instance);
   return { json: { instance } };
+}
+
+function retryCommands({ notifications, view }: ApiContext, { body }: ApiRequest): ApiResponse {
+  const { instance } = validate(z.object({ instance: z.string() }), body, 'retry');
+  if (!listLocalInstances(view.stored).some(({ name }) => name === instance))
+    throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
+  return { json: { started: notifications.commands.retry(instance) } };
 }
 
 function requestResync({ resync }: ApiContext): ApiResponse {

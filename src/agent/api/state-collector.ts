@@ -3,6 +3,8 @@
 import { getDrainSettings } from '../../model/config/drain-settings.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../model/status/capabilities.ts';
+import { formatCommandAlarms } from '../../model/status/notify-commands.ts';
+import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
 import type { Trial } from '../config/active-config.ts';
 import { countDeliveredConnections } from '../ipvs/table/local-delivery-plan.ts';
 import { getSetAsideAlarms } from '../runtime/set-aside-files.ts';
@@ -37,6 +39,7 @@ export class StateCollector {
     const { prober, policies } = this.#components.checks;
     const { peerSync } = this.#components;
     const config = activeConfig.stored?.config ?? null;
+    const [bgp, commands] = [this.#components.announcer.state, this.#components.notifications.commands.states];
     const getState = (key: string) => prober.getState(key);
     const state = buildAgentState({
       config,
@@ -65,16 +68,18 @@ export class StateCollector {
         ...view.errors,
         ...ipvsController.probePaths.problems,
         ...this.#components.notifications.problems,
+        ...commands.flatMap(formatCommandAlarms),
+        ...new Set(bgp?.announcements.flatMap(({ trackers = [] }) => trackers.flatMap(formatTrackerAlarm))),
       ],
       metadata: this.#collectMetadata(),
     });
     const resync = this.#components.resync.states;
-    const bgp = this.#components.announcer.state;
     const { trial, undone } = activeConfig;
     return {
       ...state,
       ...(trial && { trial: reportTrial(trial, toEpochMs) }),
       ...(!trial && undone && { undoneTrial: undone }),
+      ...(commands.length > 0 && { commands }),
       ...(bgp && { bgp }),
       ...reportExternalVips(config, this.#options.findLocalInterfaces),
       ...(config && { drainSettings: getDrainSettings(config) }),

@@ -12,6 +12,7 @@ import {
 } from '../../model/config/bgp.ts';
 import { SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
 import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
+import type { TrackerState } from '../../model/status/agent-state.ts';
 import { formatTooFewDirectors } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -41,6 +42,7 @@ export interface AnnouncerOptions extends Runtime {
   readonly announcementNetwork: AnnouncementNetwork;
   readonly bird: Bird;
   readonly view: AgentView;
+  readonly listTrackers: (config: AnnouncementConfig) => TrackerState[];
   /** Returns a function that gives a hash of the mh tables of the named services. */
   readonly createDigester: () => (services: readonly string[]) => string;
   /** Called when what the peers should know has changed. */
@@ -82,7 +84,7 @@ export class Announcer {
   constructor(options: AnnouncerOptions) {
     this.#options = options;
     this.#table = new LeaseTable(options.announcementNetwork);
-    this.#files = new TrackedFiles({ ...options, onChange: () => this.#update() });
+    this.#files = new TrackedFiles({ ...options, onChange: () => this.update() });
     this.#monitor = new SessionMonitor(options.bird, options.journal);
     this.#withdrawal = new WithdrawalStore(options, options.stateFolder);
   }
@@ -113,7 +115,7 @@ export class Announcer {
     this.#announcements = this.#announcements
       .map((own) => ({ ...own, config: { ...own.config, vips: own.config.vips.filter((vip) => kept.has(vip)) } }))
       .filter(({ config }) => config.vips.length > 0);
-    this.#update();
+    this.update();
     await pause(this.#options.clock, LEAVE_MS);
   }
 
@@ -139,7 +141,7 @@ export class Announcer {
   /** Withdraws all announcements until the next call with undefined. The BGP sessions stay up. */
   setWithdrawal(withdrawal: Withdrawal | undefined): void {
     this.#withdrawal.set(withdrawal);
-    this.#update();
+    this.update();
   }
 
   /** Lists the announcements that would have fewer than `min_directors` without this director. */
@@ -183,6 +185,7 @@ export class Announcer {
       tableDigest: getDigest(services),
       minDirectors: own.minDirectors,
       isStandby: own.standby.includes(self),
+      ...((own.track.scripts ?? own.track.processes) && { trackers: this.#options.listTrackers(own) }),
     }));
     return { daemon: config.bgp?.daemon, announcements, ...this.#monitor.view, ...(withdrawal && { withdrawal }) };
   }
@@ -194,11 +197,12 @@ export class Announcer {
   #tick(): void {
     const { clock } = this.#options;
     this.#cancelTick = clock.setTimer(clock.now() + TICK_MS, () => this.#tick());
-    this.#update();
+    this.update();
     void this.#monitor.poll();
   }
 
-  #update(): void {
+  /** Decides now, and not at the next renewal of the leases. */
+  update(): void {
     const stored = this.#stored;
     if (stored === null) return;
     const describe = (): string => [this.announcedVips, this.degradedVips, formatStandings(this.standings)].join(' ');
@@ -225,7 +229,7 @@ export class Announcer {
       const { config, services } = own;
       const hasLease = config.vips.some((vip) => kernel.leases.has(vip));
       const linkUpMs = this.#links.update(config, stored, kernel.links, view.nowMs);
-      const facts = { ...shared, config, services, hasLease, linkUpMs };
+      const facts = { ...shared, config, services, hasLease, linkUpMs, trackers: this.#options.listTrackers(config) };
       const decision = decideAnnouncement(view, facts, this.#decisions.get(config.name));
       this.#decisions.set(config.name, decision);
       own.decision = decision;

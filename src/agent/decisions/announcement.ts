@@ -5,12 +5,22 @@ import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { CONTACT_TIMEOUT_MS, isInContact, isSilent, type Peer } from '../peer-sync/peer-state.ts';
+import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 import { ALL_FAILING, type Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
-import { findObstacle, listObstacles, listSubjects, type Obstacle } from './obstacles.ts';
-import { findShortfall, hasAny, isBetter, isWorse, rateObstacles, readStanding, type Shortfall } from './standing.ts';
+import { findObstacle, listObstacles, listSubjects, listTrackerObstacles, type Obstacle } from './obstacles.ts';
+import {
+  findShortfall,
+  hasAny,
+  isBetter,
+  isWorse,
+  rateObstacles,
+  readStanding,
+  type Shortfall,
+  servesNothing,
+} from './standing.ts';
 
 /** The longest wait for the sync daemon and for equal drains. Both have their own alarms. */
 const CATCH_UP_MS = 30_000;
@@ -26,6 +36,7 @@ export interface RoutingFacts extends Pick<BgpState, 'sessions' | 'problem'> {
   /** How long a link to a router has been up, or null if all are down. */
   readonly linkUpMs: number | null;
   readonly files: Readonly<Record<string, TrackerState>>;
+  readonly trackers: readonly TrackerReport[];
   /** The description of an operator's withdrawal. */
   readonly withdrawal: string | undefined;
 }
@@ -63,7 +74,8 @@ export function decideAnnouncement(
   const reachesRouter = facts.linkUpMs !== null && (facts.sessions?.some((one) => one.isEstablished) ?? true);
   const isCutOff = peers.all.length > 0 && inContact.length === 0 && !reachesRouter;
   const presentSinceMs = isCutOff ? nowMs : (before?.presentSinceMs ?? nowMs);
-  const [obstacles, { vips, directors }] = [listObstacles(view, facts), facts.config];
+  const { vips, directors } = facts.config;
+  const obstacles = [...listObstacles(view, facts), ...listTrackerObstacles(view, facts.trackers)];
   const partners = inContact.filter(({ director }) => directors.includes(director));
   const shortfall = findShortfall(view, vips, obstacles, partners, before?.shortfall);
   const situation = {
@@ -91,6 +103,8 @@ function findWithdrawalReason(situation: Situation): string | undefined {
   const peer = findSuccessor(situation);
   if (peer && findObstacle(obstacles, 'table-failed'))
     return `the IPVS table has errors here, but not on ${peer.director}`;
+  const tracker = findObstacle(obstacles, 'tracker-down')?.subject;
+  if (tracker !== undefined && (peer || config.onQuorumLoss === 'withdraw')) return `the tracked ${tracker} is down`;
   const service = findObstacle(obstacles, 'no-quorum', 'fail-open')?.subject;
   if (service === undefined) return undefined;
   if (peer && readStanding(peer, config.vips).failing === 0)
@@ -105,12 +119,13 @@ function findWithdrawalReason(situation: Situation): string | undefined {
 function findSuccessor({ view, config, services, obstacles, own, shortfall, hasLease }: Situation): Peer | undefined {
   const isBetterPeer = (peer: Peer) => isBetter(view, config.vips, obstacles, peer);
   if (hasLease) return shortfall?.isCertain ? listAnnouncingPeers(view, config).find(isBetterPeer) : undefined;
-  const servesNothing = services.length > 0 && own.failing >= services.length;
   // The lease of a peer outlasts a restart of its agent.
   return view.peers.all.find((peer) => {
     if (isSilent(peer, 0, view.nowMs) || !hasAny(peer.lastMessage?.announcedVips, config.vips)) return false;
     const other = readStanding(peer, config.vips);
-    return isBetterPeer(peer) || isWorse(own, other) || (servesNothing && other.failing < ALL_FAILING);
+    return (
+      isBetterPeer(peer) || isWorse(own, other) || (servesNothing(services, obstacles) && other.failing < ALL_FAILING)
+    );
   });
 }
 
@@ -126,6 +141,8 @@ function findOwnWaitReason({ view, config, obstacles, linkUpMs, files, presentMs
   if (linkUpMs === null) return 'the link to the router is down';
   if (linkUpMs < config.startAfter.linkUpMs) return 'the link to the router has just come up';
   if (config.track.files.some((path) => files[path] === 'unknown')) return 'a tracked file has not been checked';
+  const unknown = findObstacle(obstacles, 'tracker-unknown');
+  if (unknown) return `the tracked ${unknown.subject} has no result yet`;
   if (!config.startAfter.verdicts) return undefined;
   // After a restart, fail-open makes dead realservers look up until their probes have failed again.
   const windows = listSubjects(obstacles, 'unconfirmed').map((service) => view.checks.getRating(service).windowMs);
@@ -169,7 +186,9 @@ function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegra
   const { config, sessions, problem, obstacles, own, hasLease } = situation;
   const isExported = sessions === null || config.vips.every((vip) => listExportedVips(sessions).has(vip));
   const isDegraded =
-    problem !== null || !isExported || findObstacle(obstacles, 'table-errors', 'degraded') !== undefined;
+    problem !== null ||
+    !isExported ||
+    findObstacle(obstacles, 'table-errors', 'degraded', 'tracker-down') !== undefined;
   const hasNoSession = sessions?.every(({ isEstablished }) => !isEstablished) ?? false;
   const isUnready = own.isUnready || problem !== null || (hasLease && !isExported);
   return { isDegraded, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };

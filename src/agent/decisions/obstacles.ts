@@ -5,6 +5,7 @@ import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { ServiceRating } from '../checks/health/service-rating.ts';
 import { findRemovingPeer } from '../peer-sync/peer-state.ts';
+import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
 
 /** A configuration that the kernel rejects is rolled back within this time. */
@@ -40,9 +41,17 @@ const SERVICE_TESTS = {
 const SERVICE_KINDS = Object.keys(SERVICE_TESTS) as (keyof typeof SERVICE_TESTS)[];
 
 export interface Obstacle {
-  readonly kind: keyof typeof DIRECTOR_TESTS | keyof typeof SERVICE_TESTS | 'unproven' | 'no-sync-daemon';
-  /** The service, peer or configuration that it is about. */
+  readonly kind:
+    | keyof typeof DIRECTOR_TESTS
+    | keyof typeof SERVICE_TESTS
+    | 'unproven'
+    | 'no-sync-daemon'
+    | 'tracker-down'
+    | 'tracker-unknown';
+  /** The service, tracker, peer or configuration that it is about. */
   readonly subject?: string;
+  /** For a tracker: how much later than this director a peer can notice the same failure. */
+  readonly lagMs?: number;
 }
 
 /** VIPs that move together: those of a VRRP instance or of an announcement. */
@@ -71,6 +80,25 @@ function listServiceObstacles(checks: AgentView['checks'], subject: string): Obs
   return rating.isWell
     ? []
     : SERVICE_KINDS.filter((kind) => SERVICE_TESTS[kind](rating)).map((kind) => ({ kind, subject }));
+}
+
+/** Lists the obstacles from the trackers that leave the VIPs to a healthy peer. */
+export function listTrackerObstacles(view: AgentView, trackers: readonly TrackerReport[]): Obstacle[] {
+  return trackers.flatMap((tracker): Obstacle[] => {
+    const { kind, name, state, isDown, onFail } = tracker;
+    if (onFail === undefined || (!isDown && state !== 'unknown')) return [];
+    const subject = `${kind} ${name}`;
+    return [
+      isDown ? { kind: 'tracker-down', subject, lagMs: getLagMs(view, tracker) } : { kind: 'tracker-unknown', subject },
+    ];
+  });
+}
+
+/** The directors run a script at different moments. */
+function getLagMs({ stored, checks }: AgentView, { kind, name }: TrackerReport): number {
+  if (kind === 'service') return checks.getRating(name).windowMs;
+  const script = kind === 'script' ? stored?.config.scripts.find((own) => own.name === name) : undefined;
+  return script === undefined ? 0 : Math.max(script.intervalMs, script.timeoutMs);
 }
 
 export function findObstacle(obstacles: readonly Obstacle[], ...kinds: Obstacle['kind'][]): Obstacle | undefined {

@@ -1,4 +1,6 @@
 /** Decides how each VRRP instance behaves towards another MASTER (vrrp/protocol/restraints.ts). */
+
+import { hasHandOverTracker } from '../../model/config/vrrp-tracked-objects.ts';
 import { CONTACT_TIMEOUT_MS, isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint, Restraints } from '../vrrp/protocol/instance-state.ts';
 import { GRACE_INTERVALS, QUIET_PRIORITY_DIVISOR } from '../vrrp/protocol/restraints.ts';
@@ -7,7 +9,7 @@ import type { AgentView } from './agent-view.ts';
 import type { GroupRating } from './automatic-step-down.ts';
 import { type LocalGroup, listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
-import { hasAny, isWorse, readStanding } from './standing.ts';
+import { hasAny, isSick, isWorse, readStanding, servesNothing } from './standing.ts';
 
 export interface RestraintDecision {
   readonly restraints: Restraints;
@@ -60,15 +62,17 @@ function expectsResync({ nowMs, peers, resync }: AgentView, advertsSinceMs: numb
   return resync.isUnderWay !== undefined && isRecent && !peers.all.every((peer) => isInContact(peer, nowMs));
 }
 
-function choosePriority({ vrrp }: AgentView, { group, rating }: Situation): Restraint {
+function choosePriority({ vrrp, peers, nowMs }: AgentView, { group, rating, reports, masters }: Situation): Restraint {
   const name = group.members[0]?.name ?? '';
   const [isUnproven, doubt, obstacles] = [vrrp.unproven.has(name), vrrp.doubts.get(name), rating?.obstacles ?? []];
   const fails =
     findObstacle(obstacles, 'no-quorum', 'table-failed') || (isUnproven && findObstacle(obstacles, 'unconfirmed'));
+  const mayHaveRival = masters.length > 0 || !peers.all.every((peer) => isInContact(peer, nowMs));
+  const isSickMaster = isSick(obstacles) && mayHaveRival && reports.some(({ state }) => state === 'MASTER');
   return {
     ...(isUnproven && { isUnproven }),
     ...(doubt?.isQuiet && { isQuiet: true }),
-    ...(doubt && fails && { isFailing: true }),
+    ...(((doubt && fails) || isSickMaster) && { isFailing: true }),
   };
 }
 
@@ -80,8 +84,8 @@ function choosePreemption(
 ): Restraint {
   const { group, rating, reports } = situation;
   const mayFail = mayServeWorse(view, situation);
-  const servesNothing = group.services.length > 0 && (rating?.standing.failing ?? 0) >= group.services.length;
-  if (!mayFail && !servesNothing && suspectedMs >= 2 * GRACE_INTERVALS * (reports[0]?.advertIntervalMs ?? 1))
+  const isUseless = servesNothing(group.services, rating?.obstacles ?? []);
+  if (!mayFail && !isUseless && suspectedMs >= 2 * GRACE_INTERVALS * (reports[0]?.advertIntervalMs ?? 1))
     return { isPreempting: true };
   if (!group.preempts) return {};
   if (view.isOnTrial) return { isNonPreempting: true };
@@ -90,14 +94,14 @@ function choosePreemption(
     speakers.some((other) => other.priority < priority),
   );
   const isUnheard = situation.masters.some(({ lastMessage }) => lastMessage?.isRecipientUnheard);
-  const waits = mayFail || isSplit(view, situation) || (isPreferred && (awaitsResync || servesNothing || isUnheard));
+  const waits = mayFail || isSplit(view, situation) || (isPreferred && (awaitsResync || isUseless || isUnheard));
   return waits ? { isNonPreempting: true } : {};
 }
 
 /** Whether the VIPs could be worse off here than on the MASTER, or the MASTER has lowered its priority for a failure. */
 function mayServeWorse({ nowMs, peers }: AgentView, { group, rating, masters }: Situation): boolean {
-  if (group.services.length === 0) return false;
-  if (rating === undefined || findObstacle(rating.obstacles, 'unconfirmed')) return true;
+  if (group.services.length === 0 && !group.members.some(hasHandOverTracker)) return false;
+  if (rating === undefined || findObstacle(rating.obstacles, 'unconfirmed', 'tracker-unknown')) return true;
   if (masters.length === 0) return rating.standing.failing > 0;
   const isInDoubt = masters.length > 1 || !peers.all.every((peer) => isInContact(peer, nowMs));
   return masters.some((peer) => {

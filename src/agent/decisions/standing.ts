@@ -10,12 +10,15 @@ import { findObstacle, listSubjects, type Obstacle } from './obstacles.ts';
 
 /** The time for a peer to report a change in the health of a realserver. */
 const REPORT_DELAY_MS = 3_000;
+/** A change of a tracker is sent at once. This allows for one lost message, and for a process scan. */
+const TRACKER_REPORT_DELAY_MS = 1_500;
 
 /** Why a peer should serve instead of this director. */
 export interface Shortfall {
   readonly peer: string;
-  /** The services whose checks fail here. It is empty if the kernel rejects the table. */
+  /** The services whose checks fail here, and the trackers that are down. Both are empty if the table is rejected. */
   readonly services: readonly string[];
+  readonly trackers: readonly string[];
   readonly sinceMs: number;
   /** Set once the peer would have reported the same failure if it had it. */
   readonly isCertain: boolean;
@@ -26,10 +29,25 @@ export function rateObstacles(vip: string, obstacles: readonly Obstacle[]): Stan
   return {
     ...GOOD_STANDING,
     vip,
-    failing: hasErrors ? ALL_FAILING : listSubjects(obstacles, 'no-quorum').length,
+    failing: hasErrors ? ALL_FAILING : countFailures(obstacles),
     empty: listSubjects(obstacles, 'no-realservers').length,
-    isUnready: hasErrors || findObstacle(obstacles, 'inactive', 'unconfirmed', 'removed') !== undefined,
+    isUnready:
+      hasErrors || findObstacle(obstacles, 'inactive', 'unconfirmed', 'removed', 'tracker-unknown') !== undefined,
   };
+}
+
+/** All trackers together count once, so that the VIPs stay if every director has one that is down. */
+function countFailures(obstacles: readonly Obstacle[]): number {
+  return listSubjects(obstacles, 'no-quorum').length + Number(isSick(obstacles));
+}
+
+export function isSick(obstacles: readonly Obstacle[]): boolean {
+  return findObstacle(obstacles, 'tracker-down') !== undefined;
+}
+
+/** Whether no client gets an answer: the director's own program is down, or every service has lost its quorum. */
+export function servesNothing(services: readonly string[], obstacles: readonly Obstacle[]): boolean {
+  return isSick(obstacles) || (services.length > 0 && rateObstacles('', obstacles).failing >= services.length);
 }
 
 const indexStandings = memoize((all: readonly Standing[]) => new Map(all.map((own) => [own.vip, own])));
@@ -67,13 +85,17 @@ export function findShortfall(
   const peer = peers.find((candidate) => isBetter(view, vips, obstacles, candidate))?.director;
   if (peer === undefined) return undefined;
   const sinceMs = before?.sinceMs ?? view.nowMs;
-  if (findObstacle(obstacles, 'table-failed')) return { peer, services: [], sinceMs, isCertain: true };
+  if (findObstacle(obstacles, 'table-failed')) return { peer, services: [], trackers: [], sinceMs, isCertain: true };
   const services = listSubjects(obstacles, 'no-quorum', 'fail-open');
   const ratings = services.map(view.checks.getRating);
-  const hasLasted = ratings.every(({ windowMs }) => view.nowMs - sinceMs >= windowMs + REPORT_DELAY_MS);
+  const down = obstacles.filter(({ kind }) => kind === 'tracker-down');
+  const hasLasted =
+    ratings.every(({ windowMs }) => view.nowMs - sinceMs >= windowMs + REPORT_DELAY_MS) &&
+    down.every(({ lagMs = 0 }) => view.nowMs - sinceMs >= lagMs + TRACKER_REPORT_DELAY_MS);
   // A peer can miss a short failure altogether.
-  const isEnding = ratings.every(({ quorum }) => quorum === 'returning');
-  return { peer, services, sinceMs, isCertain: before?.isCertain || (hasLasted && !isEnding) };
+  const isEnding = down.length === 0 && ratings.every(({ quorum }) => quorum === 'returning');
+  const trackers = listSubjects(down, 'tracker-down');
+  return { peer, services, trackers, sinceMs, isCertain: before?.isCertain || (hasLasted && !isEnding) };
 }
 
 export function isBetter(
@@ -83,10 +105,11 @@ export function isBetter(
   peer: Peer,
 ): boolean {
   const [standing, hasSameConfig] = [readStanding(peer, vips), stored !== null && hasConfig(peer, stored)];
+  // The rest of a peer must not keep the VIPs on a director whose program is down.
+  const isUnready = standing.isUnready && !(standing.isResting && isSick(obstacles));
   // An older release does not take over with another configuration.
-  if (standing.isUnready || (!hasSameConfig && peer.lastMessage?.standings === undefined)) return false;
-  if (findObstacle(obstacles, 'table-failed') || listSubjects(obstacles, 'no-quorum').length > standing.failing)
-    return true;
+  if (isUnready || (!hasSameConfig && peer.lastMessage?.standings === undefined)) return false;
+  if (findObstacle(obstacles, 'table-failed') || countFailures(obstacles) > standing.failing) return true;
   return (
     hasSameConfig && findObstacle(obstacles, 'fail-open') !== undefined && !hasAny(peer.lastMessage?.degradedVips, vips)
   );

@@ -23,9 +23,10 @@ export interface StepDown {
   readonly hasMoved: boolean;
 }
 
-export function isResting(last: StepDown | undefined, nowMs: number): boolean {
+/** @param isSick - whether a tracker is down, which shows that staying would help no client */
+export function isResting(last: StepDown | undefined, nowMs: number, isSick = false): boolean {
   if (last === undefined) return false;
-  return nowMs - last.atMs < (last.hasMoved && last.earlier > 0 ? getLongRestMs(last) : SHORT_REST_MS);
+  return nowMs - last.atMs < (last.hasMoved && last.earlier > 0 && !isSick ? getLongRestMs(last) : SHORT_REST_MS);
 }
 
 export function startRest(last: StepDown | undefined, nowMs: number): StepDown {

@@ -5,6 +5,7 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
+import { listNotifySections } from '../../model/config/sync-group.ts';
 import { isProbeSource } from '../../model/config/via-vip-probes.ts';
 import { type ConnectionEntry, getConnectionKey } from '../../model/ipvs-connection.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
@@ -30,6 +31,8 @@ const READINGS = 2;
 const READ_INTERVAL_MS = 5_000;
 /** At most one part in this many of the time is spent on reading the table. */
 const READ_INTERVAL_FACTOR = 10;
+/** A provider sends the clients here until the new MASTER's command has moved the address. */
+const ADDRESS_MOVE_MS = 120_000;
 
 /** One lame-duck period of one instance. */
 export class LameDuck {
@@ -37,6 +40,7 @@ export class LameDuck {
   readonly #options: LameDuckOptions;
   /** The synced entries at the hand-over. This director served them, and the new MASTER may not know them. */
   readonly #inherited = new Set<string>();
+  readonly #startedMs: number;
   #readings = 0;
   #emptyReadings = 0;
   #nextReadMs = 0;
@@ -45,6 +49,7 @@ export class LameDuck {
   constructor(instance: string, options: LameDuckOptions) {
     this.#instance = instance;
     this.#options = options;
+    this.#startedMs = options.clock.now();
   }
 
   /** Call this after each reading of the IPVS table. The first call returns false, because its table may be too old. */
@@ -53,6 +58,8 @@ export class LameDuck {
     const isFirst = this.#packets === null;
     const count = countInstancePackets(config, this.#instance, table);
     if (this.#packets?.count !== count) this.#packets = { count, sinceMs: nowMs };
+    const isConfirmed = listNotifySections(config, [this.#instance]).some(({ confirm }) => confirm !== undefined);
+    if (isConfirmed && nowMs - this.#startedMs < ADDRESS_MOVE_MS) return false;
     if (countInstanceConnections(config, this.#instance, table) === 0) return !isFirst;
     if (!isSyncActive(config)) return false;
     if (this.#emptyReadings >= READINGS) return true;

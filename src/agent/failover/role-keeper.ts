@@ -17,6 +17,8 @@ import type { VrrpClient } from './vrrp-client.ts';
 export interface RoleKeeperOptions extends RefusalRulesOptions {
   readonly holdManager: Pick<HoldManager, 'requests' | 'states'>;
   readonly vrrpClient: Pick<VrrpClient, 'send' | 'publish'>;
+  /** Called when a MASTER takes its clients back from a peer that was MASTER too. */
+  readonly onReclaim: (instance: string) => void;
   /** Called when {@link RoleKeeper.degradedVips} or {@link RoleKeeper.standings} have changed. */
   readonly onChange: () => void;
 }
@@ -138,7 +140,10 @@ export class RoleKeeper {
 
   updateReclaims(): void {
     this.#reclaims = decideReclaims(takeSnapshot(this.#options.view), this.#reclaims);
-    for (const instance of this.#reclaims.instances) this.#options.vrrpClient.send({ type: 'reclaim', instance });
+    for (const instance of this.#reclaims.instances) {
+      this.#options.vrrpClient.send({ type: 'reclaim', instance });
+      this.#options.onReclaim(instance);
+    }
   }
 
   /** Call this only after a reconciliation, when the table has the latest check results. */

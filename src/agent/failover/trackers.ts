@@ -4,12 +4,17 @@
  * one event loop iteration. The message is sent only when a state has changed.
  */
 
+import { listAnnouncementsOf } from '../../model/config/bgp.ts';
+import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { listTrackedObjects, type TrackedObjects } from '../../model/config/vrrp-tracked-objects.ts';
+import { formatProcessTracker } from '../../model/config/vrrp-tracked-process.ts';
+import type { TrackerState } from '../../model/status/agent-state.ts';
 import type { HealthStatus } from '../checks/health/check-state.ts';
 import { evaluateTrackedService } from '../checks/health/service-tracker.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { AgentView } from '../decisions/agent-view.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
@@ -19,6 +24,8 @@ import type { VrrpClient } from './vrrp-client.ts';
 
 export interface TrackersOptions extends Runtime, Pick<TrackedProcessesOptions, 'processTable'> {
   readonly runScript: RunScript;
+  /** Called when a script, a file or a process has changed its state. */
+  readonly onTrackerChange: () => void;
   readonly vrrpClient: Pick<VrrpClient, 'publish'>;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth'>;
 }
@@ -34,7 +41,10 @@ export class Trackers {
   #isScheduled = false;
 
   constructor(options: TrackersOptions) {
-    const onChange = (): void => this.scheduleUpdate();
+    const onChange = (): void => {
+      this.scheduleUpdate();
+      options.onTrackerChange();
+    };
     this.#options = options;
     this.#scripts = new TrackedScripts({ ...options, run: options.runScript, onChange });
     this.#files = new TrackedFiles({ ...options, onChange });
@@ -66,6 +76,32 @@ export class Trackers {
     if (kind === 'script') return this.#scripts.problems()[name] ?? null;
     if (kind === 'process') return this.#processes.getProblem(name);
     return kind === 'file' ? (this.#files.problems()[name] ?? null) : null;
+  }
+
+  /** Returns the scripts and processes of an announcement. They act like VRRP trackers with `on_fail: hand_over`. */
+  listAnnounced({ track: { scripts = [], processes = [] } }: AnnouncementConfig): TrackerState[] {
+    const describe = (kind: 'script' | 'process', name: string, reverse = false): TrackerState => {
+      const state = (kind === 'script' ? this.#scripts : this.#processes).states()[name] ?? 'unknown';
+      const isDown = state !== 'unknown' && (state === 'down') !== reverse;
+      return { kind, name, weight: 0, onFail: 'hand_over', state, isDown, error: this.getProblem(kind, name) };
+    };
+    return [
+      ...scripts.map((name) =>
+        describe('script', name, this.#tracked.scripts.find((own) => own.name === name)?.reverse),
+      ),
+      ...processes.map((own) => describe('process', formatProcessTracker(own), own.reverse)),
+    ];
+  }
+
+  /** Lists the trackers whose failure need not change a VRRP state. Returns undefined until the VRRP process reports. */
+  listAlerting({ stored, vrrp }: AgentView): TrackerState[] | undefined {
+    if (stored === null || vrrp.reported === null) return undefined;
+    const alerting = new Set(stored.config.instances.flatMap(({ name, alert }) => (alert ? name : [])));
+    const reports = vrrp.instances.flatMap(({ name, trackers = [] }) => (alerting.has(name) ? trackers : []));
+    return [
+      ...reports.flatMap((own) => (own.onFail ? { ...own, error: this.getProblem(own.kind, own.name) } : [])),
+      ...listAnnouncementsOf(stored.config, stored.self).flatMap((own) => this.listAnnounced(own)),
+    ];
   }
 
   stop(): void {

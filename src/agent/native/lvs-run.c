@@ -253,6 +253,7 @@ int main(int argc, char **argv, char **environment) {
   if (argc == 2 && strcmp(argv[1], "--sandboxed") == 0) return supervise(1);
   if (argc == 2 && strcmp(argv[1], "--unconfined") == 0) return supervise(0);
   if (argc >= 4 && strcmp(argv[1], "--listen") == 0) return serve(argv[2], argv + 3);
+  unsetenv("HOME");
   if (argc >= 4 && strcmp(argv[2], "--") == 0) execute(&(command){argv[1], "", 1, argv + 3});
   dprintf(2, "usage: lvs-run USER -- PROGRAM [ARGUMENTS]\n");
   return 125;

@@ -87,7 +87,7 @@ static void switch_user(const command *self) {
     errno = EPERM;
     fail(125, "refuses to run a script as another name for root:", user);
   }
-  setenv("HOME", entry->pw_dir, 1);
+  setenv("HOME", entry->pw_dir, 0); // `env` in the topology can set it.
   setenv("USER", user, 1);
   setenv("LOGNAME", user, 1);
   gid_t gid = *self->group ? find_group(self->group) : entry->pw_gid;

@@ -1,15 +1,15 @@
 /** Dispatches state changes to the event stream, the `notify` commands and the alerts. */
 
 import { join } from 'node:path';
+import type { TrackerState } from '../../model/status/agent-state.ts';
 import type { AlertTestReport } from '../../model/status/alert-test.ts';
-import { formatVridConflictAlarm } from '../../model/status/vrrp-conflicts.ts';
 import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { Journal } from '../runtime/journal.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
 import type { FromVrrp, InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { Alerter, type AlerterOptions } from './alerts/alerter.ts';
+import { listConditions } from './alerts/conditions.ts';
 import { FailureStore } from './alerts/failure-store.ts';
 import {
   buildHealthSnapshot,
@@ -22,13 +22,16 @@ import { Spool } from './alerts/spool.ts';
 import { listVrrpSubjects, type VrrpSubject } from './instances-and-sync-groups.ts';
 import { LastNotifiedStore } from './last-notified-store.ts';
 import { detectReboot } from './reboot-marker.ts';
-import { Notifier } from './scripts/notifier.ts';
+import { RoleCommands } from './scripts/role-commands.ts';
 import { ServiceNotifier } from './scripts/service-notifier.ts';
 import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
+import { UnknownRouterEvents } from './unknown-router-events.ts';
 
 export interface NotificationDispatcherOptions extends Runtime, Pick<AlerterOptions, 'createChannels'> {
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
+  /** Lists the trackers whose failure need not change a VRRP state. Returns undefined while that is not known. */
+  readonly listAlertingTrackers: () => readonly TrackerState[] | undefined;
   /**
    * The folder for notification state that must survive a reboot: notified.json, alerted.json, alert-failures.json,
    * alert-incidents.json and the undelivered alerts in `alerts`.
@@ -42,9 +45,9 @@ export interface NotificationDispatcherOptions extends Runtime, Pick<AlerterOpti
 
 export class NotificationDispatcher {
   readonly services: ServiceNotifier;
+  readonly commands: RoleCommands;
   readonly #options: NotificationDispatcherOptions;
   readonly #transitions: StateChangeTracker;
-  readonly #notifier: Notifier;
   readonly #alerter: Alerter;
   readonly #unknownRouters: UnknownRouterEvents;
   /**
@@ -53,7 +56,8 @@ export class NotificationDispatcher {
    */
   #health: HealthSnapshot | null = null;
   #isScheduled = false;
-  /** The instances and sync groups that have a `lower_priority` command. */
+  #subjects: readonly VrrpSubject[] = [];
+  /** The instances and sync groups that have a `lower_priority` or a `confirm` command. */
   #reclaiming: readonly VrrpSubject[] = [];
 
   constructor(options: NotificationDispatcherOptions) {
@@ -63,7 +67,7 @@ export class NotificationDispatcher {
     const lastNotified = openStore('notified.json');
     // A reboot undoes what the commands did. After a crash, the stored states do not show that the director has stopped.
     detectReboot(options, () => lastNotified.markAllStopped());
-    this.#notifier = new Notifier({ clock, journal, run: runProgram, lastNotified });
+    this.commands = new RoleCommands({ clock, journal, run: runProgram, lastNotified });
     const spool = new Spool({ ...options, folder: join(stateFolder, 'alerts') });
     this.services = new ServiceNotifier(options);
     this.#alerter = new Alerter({
@@ -82,13 +86,15 @@ export class NotificationDispatcher {
     const { config, self } = stored;
     const origin = { cluster: config.cluster, director: self };
     const subjects = listVrrpSubjects(config, self);
-    this.#reclaiming = subjects.filter(({ notify }) => notify.lowerPriority !== undefined);
-    this.#notifier.configure(origin, subjects);
+    this.#subjects = subjects;
+    this.#reclaiming = subjects.filter(({ notify }) => (notify.lowerPriority ?? notify.confirm) !== undefined);
     this.services.configure(origin, config);
     this.#alerter.configure(origin, config.alerts, subjects);
-    const renames = this.#transitions.configure(subjects, this.#options.clock.wall());
-    this.#notifier.rename(renames);
-    this.#alerter.rename(renames);
+    this.commands.configure(origin, subjects, () => {
+      const renames = this.#transitions.configure(subjects, this.#options.clock.wall());
+      this.#alerter.rename(renames);
+      return renames;
+    });
   }
 
   onTransition(transition: Transition): void {
@@ -103,8 +109,13 @@ export class NotificationDispatcher {
     const event = { to: 'MASTER', at: this.#options.clock.wall(), seen: 'transition' } as const;
     for (const subject of this.#reclaiming.filter(({ members }) => members.includes(instance))) {
       const details = subject.type === 'GROUP' ? { cause: `${instance}: ${cause}`, priority: 0 } : { cause, priority };
-      this.#notifier.onLowerPriority({ subject, ...event, ...details });
+      this.commands.onLowerPriority({ subject, ...event, ...details });
     }
+  }
+
+  /** Call this when a peer that was MASTER too no longer is. */
+  onRivalGone(instance: string): void {
+    for (const subject of this.#reclaiming) if (subject.members.includes(instance)) this.commands.onRivalGone(subject);
   }
 
   /**
@@ -129,6 +140,12 @@ export class NotificationDispatcher {
    */
   onReport(instances: readonly InstanceReport[]): void {
     this.#unknownRouters.onReport(instances);
+  }
+
+  /** Raises an alert for each MASTER command or tracker that has failed or recovered since the last call. */
+  checkConditions(): void {
+    const trackers = this.#alerter.isEnabled ? this.#options.listAlertingTrackers() : undefined;
+    if (trackers) this.#alerter.onConditions(listConditions(this.#subjects, this.commands.states, trackers));
   }
 
   /** Raises an alert for each health status that has changed since the last call. */
@@ -176,51 +193,14 @@ export class NotificationDispatcher {
   async stop(isPermanent: boolean): Promise<void> {
     const { clock } = this.#options;
     await Promise.all([
-      this.#notifier.stop(isPermanent, clock.wall()),
+      this.commands.stop(isPermanent, clock.wall()),
       this.services.stop(isPermanent),
       this.#alerter.stop(isPermanent),
     ]);
   }
 
   #onStateChange(change: StateChange): void {
-    this.#notifier.onStateChange(change);
+    this.commands.onStateChange(change);
     this.#alerter.onStateChange(change);
-  }
-}
-
-/** Logs an event when an unknown VRRP router starts or stops advertising one of this director's VRIDs. */
-export class UnknownRouterEvents {
-  readonly #journal: Journal;
-  /** The message to log when each router disappears, keyed by instance and source address. */
-  #goneMessages = new Map<string, string>();
-
-  constructor(journal: Journal) {
-    this.#journal = journal;
-  }
-
-  /**
-   * Logs the unknown routers that have appeared or disappeared since the previous report.
-   * @param instances - the latest report of the VRRP process
-   */
-  onReport(instances: readonly InstanceReport[]): void {
-    const current = new Map<string, string>();
-    for (const instance of instances)
-      for (const router of instance.strangers ?? []) {
-        const { name, vrid } = instance;
-        const key = `${name} ${router.source}`;
-        if (!this.#goneMessages.has(key)) {
-          const fields = { instance: name, source: router.source };
-          this.#journal.log(
-            'warning',
-            'vrrp.unknown_router_detected',
-            formatVridConflictAlarm(instance, router),
-            fields,
-          );
-        }
-        current.set(key, `${router.source} has stopped advertising VRID ${vrid} (instance ${name})`);
-      }
-    for (const [key, text] of this.#goneMessages)
-      if (!current.has(key)) this.#journal.log('info', 'vrrp.unknown_router_gone', text);
-    this.#goneMessages = current;
   }
 }

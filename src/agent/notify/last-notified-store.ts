@@ -14,11 +14,17 @@ export interface LastNotified {
   readonly state: NotifiedState;
   /** The names of the notify commands for this state that have not finished yet. */
   readonly left: readonly string[];
+  /** Why the last run of a command for this state has failed, by the name of the command. */
+  readonly failures?: Readonly<Record<string, string>> | undefined;
+  /** A command for an earlier state that has ended after those for this state had started. */
+  readonly endedLate?: string | undefined;
 }
 
 const entrySchema = z.object({
   state: z.literal(['MASTER', 'BACKUP', 'FAULT', 'STOP', 'UP', 'DOWN']),
   left: z.array(z.string()),
+  failures: z.optional(dictionary(z.string())),
+  endedLate: z.optional(z.string()),
 });
 
 export class LastNotifiedStore {
@@ -58,6 +64,24 @@ export class LastNotifiedStore {
     if (entry === undefined) this.#entries.delete(key);
     else this.#entries.set(key, entry);
     this.#markDirty();
+  }
+
+  keys(): string[] {
+    return [...this.#entries.keys()];
+  }
+
+  /** Changes fields of an entry that exists. */
+  update(key: string, change: (entry: LastNotified) => Partial<LastNotified>): void {
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) this.set(key, { ...entry, ...change(entry) });
+  }
+
+  /** @param problem - undefined forgets the failure of the command */
+  setFailure(key: string, command: string, problem: string | undefined): void {
+    this.update(key, ({ failures: { [command]: _, ...others } = {} }) => {
+      const failures = problem === undefined ? others : { ...others, [command]: problem };
+      return { failures: Object.keys(failures).length > 0 ? failures : undefined };
+    });
   }
 
   markAllStopped(): void {

@@ -3,6 +3,7 @@
  * sandboxed command, lvs-run is a child of the agent. For an unconfined command, the service lvs-unconfined starts it.
  * lvs-run.c describes the request and the report that both cases use.
  */
+
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
 import { constants } from 'node:os';
@@ -10,7 +11,9 @@ import type { Readable, Writable } from 'node:stream';
 import { COMMAND_ENVIRONMENT } from '../../model/command-environment.ts';
 import { findSandboxHint } from '../../model/config/sandbox-hint.ts';
 import { type RunAs, UNCONFINED_SOCKET } from '../../model/config/schema/run-as.ts';
+import { listSecretValues, revealValues } from '../../model/config/secret-source.ts';
 import { findShellText } from '../../model/config/shell-command.ts';
+import { createSecretRedactor } from '../../model/redact-secrets.ts';
 import type { RunScript } from '../failover/tracked-scripts.ts';
 import { findRootScriptProblem } from './root-script-check.ts';
 
@@ -35,8 +38,8 @@ export interface ProgramResult {
   readonly output: string;
   /** Set if the sandbox probably prevented a part of the program's work. `problem` already contains this text. */
   readonly hint?: string;
-  /** Set if the program had not ended after `waitMs`. */
-  readonly isRunning?: true;
+  /** Set if the program had not ended after `waitMs`. It gives the final result. */
+  readonly ending?: Promise<ProgramResult>;
 }
 
 /** Runs a program and returns its result. The promise never rejects. Aborting the signal terminates the program. */
@@ -77,7 +80,7 @@ export function createProgramRunner(helper: string, unconfinedSocket = UNCONFINE
 function limitWait(result: Promise<ProgramResult>, waitMs: number | undefined): Promise<ProgramResult> {
   if (waitMs === undefined) return result;
   const { promise, resolve } = Promise.withResolvers<ProgramResult>();
-  const timer = setTimeout(resolve, waitMs, { problem: undefined, exitCode: null, output: '', isRunning: true });
+  const timer = setTimeout(resolve, waitMs, { problem: undefined, exitCode: null, output: '', ending: result });
   return Promise.race([result, promise]).finally(() => clearTimeout(timer));
 }
 
@@ -102,10 +105,13 @@ function toFailure(problem: string): ProgramResult {
   return { problem, exitCode: null, output: '' };
 }
 
-function encodeRequest({ run, user, group = '', environment, keepsOutput }: Program): Buffer {
-  const variables = Object.entries({ ...COMMAND_ENVIRONMENT, ...environment }).map((pair) => pair.join('='));
+function encodeRequest({ run, user, group = '', env, environment, keepsOutput }: Program): Buffer {
+  const variables = Object.entries({ ...COMMAND_ENVIRONMENT, ...revealValues(env), ...environment }).map((pair) =>
+    pair.join('='),
+  );
   const words = [user, group, keepsOutput ? 'stdout' : '', ...variables, '', ...run];
-  if (words.some((word) => word.includes('\0'))) throw new Error('its arguments must not contain null bytes');
+  if (words.some((word) => word.includes('\0')))
+    throw new Error('its arguments and variables must not contain null bytes');
   const body = Buffer.from(`${words.join('\0')}\0`);
   const length = Buffer.alloc(4);
   length.writeUInt32BE(body.length);
@@ -182,7 +188,8 @@ function exchange({ requests, reports }: Channel, request: Buffer, timeoutMs: nu
 
 function toResult(program: Program, report: string): ProgramResult {
   const name = describeProgram(program.run);
-  const [, ending, number, background, output = ''] = /^(exit|signal) (\d+) ([01])\n(.*)$/s.exec(report) ?? [];
+  const [, ending, number, background, printed = ''] = /^(exit|signal) (\d+) ([01])\n(.*)$/s.exec(report) ?? [];
+  const output = createSecretRedactor(listSecretValues(program.env))(printed);
   if (ending === undefined) return toFailure(`the result of ${name} is unknown, because lvs-run ended unexpectedly`);
   const code = ending === 'exit' ? Number(number) : null;
   const exitCode = isHelperFailure(code, output) ? null : code;

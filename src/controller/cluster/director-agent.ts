@@ -10,6 +10,7 @@ import {
   establishedFact,
 } from '../host/facts/established-connections.ts';
 import type { Listing } from '../host/facts/limited-grep.ts';
+import { type ListeningSocket, listeningSocketsFact } from '../host/facts/listening-sockets.ts';
 import { realserverEntriesFact } from '../host/facts/realserver-entries.ts';
 import { AGENT_STEP, buildAgentRequest } from '../host/operations/agent-service.ts';
 import { AGENT_QUERY } from '../host/operations/required-host-facts.ts';
@@ -26,6 +27,7 @@ export interface DirectorAgent {
   /** Sends one request for each body, in one script. If some are refused, the others are still sent. */
   post(path: string, ...bodies: readonly object[]): Promise<void>;
   established(query: EstablishedQuery): Promise<EstablishedConnections>;
+  listeners(): Promise<readonly ListeningSocket[]>;
   /** Lists the IPVS connection entries that lead to these realserver addresses. */
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
 }
@@ -68,6 +70,10 @@ export function createDirectorAgent(name: string, connection: Connection, signal
     async established(query) {
       const text = establishedFact.script(query);
       return establishedFact.parse(await run({ name: establishedFact.name, text }));
+    },
+    async listeners() {
+      const text = listeningSocketsFact.script(null);
+      return listeningSocketsFact.parse(await run({ name: listeningSocketsFact.name, text }));
     },
     async entries(realservers) {
       const text = realserverEntriesFact.script(realservers);

@@ -15,8 +15,23 @@ export function isSecretReference(value: unknown): boolean {
   return typeof value === 'string' && /^\$\{(?:env|file|cmd):[^}]+\}$/.test(value);
 }
 
-/** The fields whose keys the user chooses and whose values are text. Such a mapping can look like a secret. */
-const TEXT_MAPPINGS: readonly string[] = ['headers', 'sysctl'];
+/** A mapping whose keys the user chooses. A value is a secret only if the topology gives it as a reference. */
+export type TextsOrSecrets = Readonly<Record<string, string | SecretSource>>;
+
+/** Returns the values as text. The secrets must have been resolved. */
+export function revealValues(values: TextsOrSecrets = {}): Record<string, string> {
+  const entries = Object.entries(values).map(([name, own]) => [name, typeof own === 'string' ? own : own.value]);
+  return Object.fromEntries(entries);
+}
+
+/** Lists the resolved secrets, and their words: a program may repeat only the token of `Bearer TOKEN`. */
+export function listSecretValues(values: TextsOrSecrets = {}): string[] {
+  const secrets = Object.values(values).flatMap((own) => (typeof own === 'string' ? [] : own.value));
+  return [...secrets, ...secrets.flatMap((secret) => secret.match(/\S{8,}/g) ?? [])];
+}
+
+/** The fields whose keys the user chooses. Such a mapping can look like a secret. */
+const TEXT_MAPPINGS: readonly string[] = ['headers', 'sysctl', 'env'];
 
 /** Applies `replace` to every secret in a JSON value. Parts without a change stay the same objects. */
 export function mapSecrets<T>(value: T, replace: (secret: SecretSource) => SecretSource, field = ''): T {

@@ -4,7 +4,9 @@
  * enabled, all of them preempt. Trackers with weight 0 are not copied: they cause FAULT, which already spreads to the
  * whole group.
  */
+
 import type { Config } from './config.ts';
+import type { NotifyConfig } from './schema/notify.ts';
 import type { InstanceConfig } from './vrrp-instance.ts';
 import { formatProcessTracker } from './vrrp-tracked-process.ts';
 
@@ -17,6 +19,15 @@ export function findOtherGroupMembers(
 ): InstanceConfig[] {
   const members = new Set(syncGroups.find((group) => group.members.includes(name))?.members);
   return members.delete(name) ? instances.filter((instance) => members.has(instance.name)) : [];
+}
+
+/** Returns the `notify` sections of the named instances and of their sync groups. */
+export function listNotifySections(
+  { instances, syncGroups }: SyncGroupsConfig,
+  names: readonly string[],
+): NotifyConfig[] {
+  const groups = syncGroups.filter(({ members }) => members.some((member) => names.includes(member)));
+  return [...instances.filter(({ name }) => names.includes(name)), ...groups].map(({ notify }) => notify);
 }
 
 /** Splits instances into the sets that fail over together. An instance without a sync group is a set of its own. */

@@ -9,6 +9,7 @@ import { bgpState } from './bgp-state.ts';
 import { blocksState } from './block-state.ts';
 import { checkState, policyState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
+import { notifyState } from './notify-state.ts';
 import { openEnum } from './open-enum.ts';
 import { instanceState, type trackerState } from './vrrp-instance-state.ts';
 
@@ -169,6 +170,8 @@ export const agentState = z.object({
    * have it. Absent if there are none, or if the agent cannot read the addresses.
    */
   externalVips: z.array(z.object({ address: z.string(), interface: z.string().nullable() })).optional(),
+  /** The instances and sync groups that have notify commands. Absent if there are none, and before release 0.23.0. */
+  commands: z.array(notifyState).optional(),
   /** Absent if the configuration has no `bgp` section. */
   bgp: bgpState.optional(),
   /** The services that have never had a healthy realserver on this director. Absent in release 0.1.0. */

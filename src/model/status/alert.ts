@@ -14,18 +14,19 @@ export const alert = z.object({
   /** The director that sent the alert. */
   director: z.string(),
   /**
-   * The kind of object that changed: a VRRP instance, a sync group, a realserver in a service, or a whole service. An
+   * The kind of object that changed: a VRRP instance, a sync group, a realserver in a service, a whole service, the
+   * MASTER commands of an instance or sync group, or a tracker with `on_fail: hand_over` or of an announcement. An
    * alert of the kind `test` comes from `lvsctl alert test` and reports no change.
    */
-  kind: z.enum(['instance', 'group', 'realserver', 'service', 'test']),
+  kind: z.enum(['instance', 'group', 'realserver', 'service', 'command', 'tracker', 'test']),
   name: z.string(),
   /** The service, if the alert is about a realserver. */
   service: z.string().nullable(),
   /** The previous state, or null if it is unknown or the object is new. */
   from: z.string().nullable(),
   /**
-   * The new state: MASTER, BACKUP, FAULT or STOP for an instance or sync group, and `up` or `down` for a realserver or
-   * service.
+   * The new state: MASTER, BACKUP, FAULT or STOP for an instance or sync group, `up` or `down` for a realserver, a
+   * service or a tracker, and `failed` or `ok` for a command.
    */
   to: z.string(),
   /** The cause of the state change, in one sentence. */

@@ -48,6 +48,16 @@ export function buildBgpFamilies(state: AgentState): MetricFamily[] {
       ),
     ),
     ...buildTableFamilies(ANNOUNCEMENT, announcements),
+    gauge(
+      'lvs_bgp_tracker_down',
+      '1 if the script or process that the announcement tracks counts as down, otherwise 0.',
+      announcements.flatMap(({ item: [{ trackers = [] }], labels }) =>
+        trackers.map(({ kind, name, isDown }) => ({
+          labels: { ...labels, kind, tracker: name },
+          value: Number(isDown),
+        })),
+      ),
+    ),
     ...buildTableFamilies(SESSION, sessions),
     ...buildTableFamilies(
       BFD,

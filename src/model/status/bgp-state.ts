@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { ANNOUNCEMENT_STATES } from './announcement-states.ts';
 import { openEnum } from './open-enum.ts';
+import { trackerState } from './vrrp-instance-state.ts';
 
 const announcementState = z.object({
   name: z.string(),
@@ -19,6 +20,8 @@ const announcementState = z.object({
   /** Absent before release 0.16.0, like `isStandby`. */
   minDirectors: z.number().int().optional(),
   isStandby: z.boolean().optional(),
+  /** The tracked scripts and processes. Absent if there are none. */
+  trackers: z.array(trackerState).optional(),
 });
 
 const sessionState = z.object({

@@ -98,9 +98,15 @@ export const EVENT_CODES = {
 
   'notify.command_aborted': 'A notify command was terminated because the agent is stopping.',
   'notify.command_failed': 'A notify command failed or timed out.',
+  'notify.command_out_of_order':
+    'A notify command with `timeout: none` ended after those for a later state had started.',
+  'notify.command_repeated': 'The agent runs a notify command for the current state again.',
   'notify.command_still_running': 'A notify command with `timeout: none` takes so long that the next one can start.',
   'notify.command_succeeded': 'A notify command finished successfully.',
   'notify.commands_resumed': 'The agent runs notify commands that its previous process did not finish.',
+  'notify.confirmed': 'The `confirm` command answers yes for the first time in this role, or again.',
+  'notify.not_confirmed': 'The `confirm` command answers no, or gives no answer.',
+  'notify.repairs_limited': 'The `confirm` command has answered no so often that the `master` command must wait.',
   'notify.states_missed':
     'A VRRP instance changed its state while the agent was not running or not connected to the VRRP process.',
   'notify.states_skipped':

@@ -10,9 +10,10 @@ import type {
   ServiceState,
 } from './agent-state.ts';
 import { buildBgpFamilies } from './bgp-metrics.ts';
-import type { DirectorView } from './director-view.ts';
-import { isRead } from './director-view.ts';
+import { type DirectorView, isRead } from './director-view.ts';
 import { buildStateSamples, buildTableFamilies, gauge, type Row } from './metric-tables.ts';
+import { listMasterFailures } from './notify-commands.ts';
+import type { NotifyState } from './notify-state.ts';
 import { formatExposition, type MetricFamily, type Sample } from './prometheus-format.ts';
 import { VRRP_STATES } from './vrrp-state.ts';
 
@@ -74,6 +75,7 @@ export function buildFamilies(fullState: AgentState, usage?: ProcessUsage): Metr
       labels: buildDestinationLabels(service, destination),
     })),
   );
+  const commands = (state.commands ?? []).map((item) => ({ item, labels: { kind: item.kind, name: item.name } }));
   const policies = (state.policies ?? []).map((policy) => ({ item: policy, labels: { service: policy.name } }));
   const peers = (state.exchange?.peers ?? []).map((peer) => ({ item: peer, labels: { peer: peer.director } }));
   return [
@@ -82,6 +84,7 @@ export function buildFamilies(fullState: AgentState, usage?: ProcessUsage): Metr
     ...buildAgentFamilies(state),
     ...buildInstanceFamilies(state.vrrp.instances),
     ...buildTableFamilies(INSTANCE, instances),
+    ...buildTableFamilies(COMMAND, commands),
     ...buildBgpFamilies(fullState),
     ...buildCheckFamilies(state.checks),
     ...buildTableFamilies(DESTINATION, destinations),
@@ -132,6 +135,13 @@ const INSTANCE: readonly Row<InstanceState>[] = [
   ['gauge', 'lvs_vrrp_strangers', 'Number of VRRP routers that advertised the same VRID in the last minute and are not in the topology or have different settings.', ({ strangers = [] }) => strangers.length],
   ['counter', 'lvs_vrrp_adverts_sent_total', 'Number of VRRP advertisements sent.', ({ advertsSent }) => advertsSent],
   ['counter', 'lvs_vrrp_adverts_received_total', 'Number of VRRP advertisements received and accepted.', ({ advertsReceived }) => advertsReceived],
+];
+
+// biome-ignore format: a table
+const COMMAND: readonly Row<NotifyState>[] = [
+  ['gauge', 'lvs_notify_master_failed', '1 if the director is MASTER of the instance or sync group, and a notify command for that state has failed or confirm answers no, otherwise 0.', (own) => Number(listMasterFailures(own).length > 0 || own.confirmation?.answer === 'no')],
+  ['gauge', 'lvs_notify_confirm_unknown', '1 if the last run of confirm answered neither yes nor no, otherwise 0.', ({ confirmation }) => Number(confirmation?.answer === 'unknown')],
+  ['gauge', 'lvs_notify_out_of_order', '1 if a notify command for an earlier state ended after those for the current state had started, otherwise 0.', ({ endedLate }) => Number(endedLate !== null)],
 ];
 
 // biome-ignore format: a table

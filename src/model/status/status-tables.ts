@@ -2,9 +2,9 @@
 
 import { formatEndpoint } from '../address.ts';
 import type { DestinationState, InstanceState, ServiceState } from './agent-state.ts';
-import type { DirectorView } from './director-view.ts';
-import { isUnread, listReadStates } from './director-view.ts';
+import { type DirectorView, isUnread, listReadStates } from './director-view.ts';
 import { buildUnmanagedRow } from './keepalived-director-status.ts';
+import { describeProgress, listCommandsOf } from './notify-commands.ts';
 import { describeHmacState } from './vrrp-hmac-status.ts';
 import { describePriorityAdjustments } from './vrrp-tracker-status.ts';
 
@@ -71,7 +71,9 @@ function buildVrrpRow(name: string, view: DirectorView, views: readonly Director
   const since = new Date(instance.since).toISOString().slice(0, 19).replace('T', ' ');
   const isWaiting = instance.waitingFor !== null && instance.state !== 'FAULT';
   const cause = isWaiting ? `waiting for ${instance.waitingFor}` : instance.cause;
-  const why = [cause, ...describePriorityAdjustments(instance.trackers), ...describeHmacState(instance)].join('; ');
+  const commands = listCommandsOf(view.state, [name]).flatMap((own) => describeProgress(own, view.state.at) ?? []);
+  const notes = [...describePriorityAdjustments(instance.trackers), ...describeHmacState(instance), ...commands];
+  const why = [cause, ...notes].join('; ');
   const role = formatRole(instance, views);
   return [name, String(instance.vrid), director, role, String(instance.priority), since, held, why];
 }

@@ -9,6 +9,8 @@ export const trackerState = z.object({
   name: z.string(),
   /** The tracker's weight. With weight 0, the instance goes to FAULT when the tracker is down. */
   weight: z.number().int(),
+  /** Set if the director leaves the VIPs to a healthy peer, instead of going to FAULT. */
+  onFail: openEnum(['hand_over']).optional(),
   /** The state of the tracked object. A file tracker is down while the file exists. */
   state: openEnum(['up', 'down', 'unknown']),
   /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */

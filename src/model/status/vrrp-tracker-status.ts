@@ -1,5 +1,5 @@
 /** Describes the state of VRRP trackers for status output and alarms. */
-import type { TrackerState } from './agent-state.ts';
+import type { AgentState, TrackerState } from './agent-state.ts';
 
 /** Lists the trackers that lower the priority, such as `script nginx is down (weight −20)`. */
 export function describePriorityAdjustments(trackers: readonly TrackerState[]): string[] {
@@ -23,4 +23,30 @@ export function formatTrackerAlarm(tracker: TrackerState): string[] {
   const why = error === null ? '' : `: ${error}`;
   const reversed = state === 'up' ? ', which counts as down' : '';
   return [`${kind} ${name} ${describeTrackerState(kind, state)}${reversed}${why}`];
+}
+
+/** A tracker, with the VRRP instance or the announcement that it belongs to. */
+export interface OwnedTracker {
+  readonly tracker: TrackerState;
+  /** null for a tracker of an announcement. */
+  readonly instance: string | null;
+  readonly owner: string;
+  /** Whether the clients of the owner's VIPs reach this director. */
+  readonly isServing: boolean;
+}
+
+export function listOwnedTrackers({ vrrp, bgp }: AgentState): OwnedTracker[] {
+  return [
+    ...vrrp.instances.flatMap(({ name, state, trackers }) =>
+      trackers.map((tracker) => ({ tracker, instance: name, owner: name, isServing: state === 'MASTER' })),
+    ),
+    ...(bgp?.announcements ?? []).flatMap(({ name, state, trackers = [] }) =>
+      trackers.map((tracker) => ({ tracker, instance: null, owner: name, isServing: state === 'announced' })),
+    ),
+  ];
+}
+
+/** Lists the trackers that are down without causing FAULT or another priority, so that the director may still serve. */
+export function listSickTrackers(state: AgentState): OwnedTracker[] {
+  return listOwnedTrackers(state).filter(({ tracker }) => tracker.isDown && tracker.onFail !== undefined);
 }

@@ -74,6 +74,7 @@ function start({
     bird: { close() {} },
     view,
     createDigester: () => () => '',
+    listTrackers: () => [],
     onChange() {},
   });
   onTestFinished(() => announcer.stop(false));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UnknownRouterEvents } from '../../../src/agent/notify/dispatcher.ts';
+import { UnknownRouterEvents } from '../../../src/agent/notify/unknown-router-events.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';

@@ -84,9 +84,18 @@ describe.runIf(isRoot)('a script', () => {
     const [start, done] = ['start', 'done'].map((name) => join(folder, name));
     const line = `until [ -e ${start} ]; do sleep 0.05; done; touch ${done}`;
     const program = { run: ['/bin/sh', '-c', line], user: 'root', timeoutMs: 9_000, waitMs: 100 };
-    expect(await createProgramRunner(helper)(program, new AbortController().signal)).toMatchObject({ isRunning: true });
+    const { ending, exitCode } = await createProgramRunner(helper)(program, new AbortController().signal);
+    expect([exitCode, existsSync(done)]).toEqual([null, false]);
     writeFileSync(start, '');
-    await expect.poll(() => existsSync(done), { timeout: 5_000 }).toBe(true);
+    expect([(await ending)?.exitCode, existsSync(done)]).toEqual([0, true]);
+  });
+
+  it('gets the variables of env, and its output has no secret', async () => {
+    const env = { REGION: 'west', HOME: '/tmp', TOKEN: { source: 'literal', value: 'Bearer t0ps3cret' } };
+    const line = `echo "$REGION $HOME \${#TOKEN} $TOKEN \${TOKEN#* }" >&2; exit 1`;
+    const program = { run: ['/bin/sh', '-c', line], user: 'root', timeoutMs: 9_000, env };
+    const { problem } = await createProgramRunner(helper)(program, new AbortController().signal);
+    expect(problem).toBe('/bin/sh exited with code 1: west /tmp 16 *** ***');
   });
 
   it("has only the agent's capabilities as root, and the group that is set", async () => {

@@ -105,6 +105,7 @@ describe('a peer sync message', () => {
     isUnready: fc.boolean(),
     isUnproven: fc.boolean(),
     isLeaving: fc.boolean(),
+    isResting: fc.boolean(),
   });
   const any: fc.Arbitrary<PeerSyncMessage> = fc.record({
     cluster: text,

@@ -2,7 +2,9 @@
 
 import { createHash, type Hash } from 'node:crypto';
 import { compileBodyPattern, encodeRequestTarget, type HttpExpectation } from '../../../model/config/checks/http.ts';
+import { listSecretValues, revealValues } from '../../../model/config/secret-source.ts';
 import { memoize } from '../../../model/memoize.ts';
+import { createSecretRedactor } from '../../../model/redact-secrets.ts';
 import type { ProbeConnection } from '../../kernel/raw-tcp-connection.ts';
 import type { ProbeSpec } from '../health/probes-from-config.ts';
 import { type ResponseHead, ResponseReader } from './http-response.ts';
@@ -27,7 +29,7 @@ export function exchangeHttp(
     isSettled = true;
     attempt.settle(error);
   };
-  const fail = (what: string): void => settle(`${describeTarget(spec)} ${what}`);
+  const fail = (what: string): void => settle(`${describeTarget(spec)} ${redact(expected, what)}`);
   const body = new BodyMatcher(expected);
   let statusError: string | undefined;
   const reader = new ResponseReader(
@@ -64,10 +66,16 @@ const getCachedRequest = memoize((expected: HttpExpectation) =>
   memoize((spec: ProbeSpec) => formatRequest(spec, expected)),
 );
 
-function findStatusProblem({ status: ranges }: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
+/** A server may repeat a header in its answer. */
+function redact({ headers }: HttpExpectation, text: string): string {
+  return createSecretRedactor(listSecretValues(headers))(text);
+}
+
+function findStatusProblem(expected: HttpExpectation, { status, reason }: ResponseHead): string | undefined {
+  const ranges = expected.status;
   if (ranges.some(([low, high]) => low <= status && status <= high)) return undefined;
   const wanted = ranges.map(([low, high]) => (low === high ? `${low}` : `${low}–${high}`)).join(', ');
-  return `answered ${status}${reason === '' ? '' : ` ${reason.slice(0, 60)}`}, expected ${wanted}`;
+  return `answered ${status}${reason === '' ? '' : ` ${redact(expected, reason).slice(0, 60)}`}, expected ${wanted}`;
 }
 
 /**
@@ -85,7 +93,7 @@ export function formatRequest(spec: ProbeSpec, expected: HttpExpectation): strin
   put('Host', expected.host ?? target);
   put('User-Agent', 'lvs-agent');
   put('Accept', '*/*');
-  for (const [name, value] of Object.entries(expected.headers)) put(name, value);
+  for (const [name, value] of Object.entries(revealValues(expected.headers))) put(name, value);
   put('Connection', 'close');
   const lines = [...headers.values()].map(([name, value]) => `${stripLineBreaks(name)}: ${stripLineBreaks(value)}\r\n`);
   return `${stripLineBreaks(expected.method)} ${encodeRequestTarget(expected.path)} HTTP/1.1\r\n${lines.join('')}\r\n`;

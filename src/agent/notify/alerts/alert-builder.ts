@@ -35,6 +35,7 @@ function formatAlertMessage(
   { director }: NotificationOrigin,
 ): string {
   if (kind === 'test') return `test alert from ${director}: ${cause}`;
+  if (kind === 'command') return `${name} on ${director}: ${cause}`;
   const location = kind === 'realserver' ? `in service ${service} on ${director}` : `on ${director}`;
   const subject = kind === 'group' ? `sync group ${name}` : kind === 'service' ? `service ${name}` : name;
   const was = from === null ? '' : ` (was ${from})`;

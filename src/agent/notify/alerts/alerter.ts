@@ -31,6 +31,17 @@ export interface AlerterOptions extends DeliveryOptions, Pick<Runtime, 'createUu
   readonly incidents: OpenIncidents;
 }
 
+/** A state of the director that lasts until its cause ends. */
+export interface Condition {
+  readonly kind: keyof typeof CONDITION_STATES;
+  readonly name: string;
+  /** undefined while it is not known. */
+  readonly isBad: boolean | undefined;
+  readonly cause: string;
+}
+
+const CONDITION_STATES = { command: { bad: 'failed', good: 'ok' }, tracker: { bad: 'down', good: 'up' } } as const;
+
 /** Limits a test, for which an operator is waiting, if the mail server has a longer timeout. */
 const TEST_TIMEOUT_MS = 60_000;
 
@@ -124,6 +135,24 @@ export class Alerter {
     // cannot lose it.
     if (shouldAlert && !isSpooled) void this.#enqueue(event).then(remember);
     else remember();
+  }
+
+  /** Raises an alert when a condition begins, and when it ends or is no longer listed. */
+  onConditions(conditions: readonly Condition[]): void {
+    const { clock, lastNotified } = this.#options;
+    const listed = new Map(conditions.map((own) => [toSubjectKey({ type: own.kind, name: own.name }), own]));
+    const gone = lastNotified.keys().flatMap((key): [string, Condition][] => {
+      const [, kind, name = ''] = /^(command|tracker) (.*)$/s.exec(key) ?? [];
+      const cause = 'it is no longer in the configuration';
+      return kind && !listed.has(key) ? [[key, { kind: kind as Condition['kind'], name, isBad: false, cause }]] : [];
+    });
+    for (const [key, { kind, name, isBad, cause }] of [...listed, ...gone]) {
+      if (isBad === undefined || isBad === (lastNotified.get(key) !== undefined)) continue;
+      const { bad, good } = CONDITION_STATES[kind];
+      const [from, to] = isBad ? [good, bad] : [bad, good];
+      void this.#enqueue({ kind, name, service: null, from, to, cause, at: clock.wall(), late: false });
+      lastNotified.set(key, isBad ? { state: 'DOWN', left: [] } : undefined);
+    }
   }
 
   onHealthChange(change: HealthChange, at: number): void {

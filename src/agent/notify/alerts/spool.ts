@@ -28,7 +28,7 @@ interface SpoolEntry {
   readonly since: number;
 }
 
-export const alertKindSchema = z.literal(['instance', 'group', 'realserver', 'service', 'test']);
+export const alertKindSchema = z.literal(['instance', 'group', 'realserver', 'service', 'command', 'tracker', 'test']);
 
 const spoolEntrySchema = z.object({
   alert: z.object({

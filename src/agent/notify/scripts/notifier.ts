@@ -3,13 +3,16 @@
  * at a time, in the order of the state changes, and once per change. The last notified state is stored on disk. If the
  * state changed while no agent was running, the next agent process therefore runs the commands for the current state.
  */
-import type { Renames } from '../../../model/config/renamed-instances.ts';
+
+import { type Renames, renameKeys } from '../../../model/config/renamed-instances.ts';
+import { listNotifyCommands } from '../../../model/config/schema/notify.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import type { Journal } from '../../runtime/journal.ts';
 import type { ProgramResult, RunProgram } from '../../runtime/script-runner.ts';
 import { type NotifiedState, toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import type { LastNotified, LastNotifiedStore } from '../last-notified-store.ts';
 import type { StateChange } from '../state-changes.ts';
+import { logResult } from './log-result.ts';
 import {
   buildLowerPriorityCommands,
   buildNotifyCommands,
@@ -27,22 +30,37 @@ import { type AnyStateChange, collapseQueue, enqueueChange } from './state-chang
 const RUNNING_COMMAND_TIMEOUT_MS = 5_000;
 /** The time by which the `stop` commands must finish, counted from the moment when the agent begins to stop. */
 const STOP_COMMAND_TIMEOUT_MS = 14_000;
-/** The maximum number of lines and characters of a command's output that are logged. */
-const [MAX_LOGGED_LINES, MAX_LOGGED_CHARS] = [5, 400];
 
 export interface NotifierOptions {
   readonly clock: Clock;
   readonly journal: Journal;
   readonly run: RunProgram;
   readonly lastNotified: LastNotifiedStore;
+  /** Called with the key of a subject when one of its commands has ended, and when no more are waiting. */
+  readonly onProgress?: (key: string) => void;
+}
+
+export interface RunningCommand {
+  readonly command: string;
+  /** In epoch ms. */
+  readonly since: number;
+}
+
+export interface NotifierActivity {
+  readonly isBusy: boolean;
+  /** Whether the commands for the newest state have not started yet. */
+  readonly isBehind: boolean;
+  /** The commands that have not ended, oldest first. Without a time limit, one can outlast the next ones. */
+  readonly running: readonly RunningCommand[];
 }
 
 interface SubjectQueue {
-  readonly key: string;
+  key: string;
   waiting: readonly AnyStateChange[];
   running: AnyStateChange | null;
-  /** The newest event for the `lower_priority` command. It runs after the waiting changes. */
-  lowerPriority: StateChange | null;
+  /** The commands that run after the waiting changes, unless the state changes first. */
+  readonly extra: Map<string, readonly [StateChange, NotifyCommand]>;
+  readonly unended: Set<RunningCommand>;
   aborter: AbortController;
   work: Promise<void> | null;
 }
@@ -66,6 +84,8 @@ export class Notifier {
   /** Keeps the last notified states of renamed instances and sync groups, so that their commands do not run again. */
   rename(renames: Renames): void {
     this.#options.lastNotified.rename(renames);
+    renameKeys(this.#queues, renames);
+    for (const [key, queue] of this.#queues) queue.key = key;
   }
 
   onStateChange(change: AnyStateChange): void {
@@ -80,17 +100,26 @@ export class Notifier {
     const { waiting, skipped } = enqueueChange(queue.waiting, change, this.#getLastState(queue));
     queue.waiting = waiting;
     // A director that is no longer MASTER must not reclaim anything.
-    queue.lowerPriority = null;
+    queue.extra.clear();
     if (skipped.length > 0) this.#logSkipped(change.subject, skipped, 'the state changes faster than the commands run');
     this.#start(queue);
   }
 
-  /** Runs the `lower_priority` command. Events that arrive while it runs cause one more run. */
-  onLowerPriority(event: StateChange): void {
+  /** Runs more commands in the current state. Requests for a command that arrive while it runs cause one more run. */
+  runInRole(event: StateChange, commands: readonly NotifyCommand[]): void {
     const queue = this.#getQueue(toSubjectKey(event.subject));
-    if (this.#isStopping || (queue.waiting.at(-1)?.to ?? this.#getLastState(queue)) !== 'MASTER') return;
-    queue.lowerPriority = event;
+    if (this.#isStopping || (queue.waiting.at(-1)?.to ?? this.#getLastState(queue)) !== event.to) return;
+    for (const command of commands) queue.extra.set(command.name, [event, command]);
     this.#start(queue);
+  }
+
+  onLowerPriority(event: StateChange): void {
+    this.runInRole(event, buildLowerPriorityCommands(event, this.#origin));
+  }
+
+  getActivity(key: string): NotifierActivity {
+    const { work, waiting, unended } = this.#getQueue(key);
+    return { isBusy: work !== null, isBehind: waiting.length > 0, running: [...unended] };
   }
 
   /**
@@ -144,7 +173,15 @@ export class Notifier {
   #getQueue(key: string): SubjectQueue {
     const known = this.#queues.get(key);
     if (known !== undefined) return known;
-    const queue = { key, waiting: [], running: null, lowerPriority: null, aborter: new AbortController(), work: null };
+    const queue: SubjectQueue = {
+      key,
+      waiting: [],
+      running: null,
+      extra: new Map(),
+      unended: new Set(),
+      aborter: new AbortController(),
+      work: null,
+    };
     this.#queues.set(key, queue);
     return queue;
   }
@@ -160,10 +197,11 @@ export class Notifier {
   }
 
   #start(queue: SubjectQueue): void {
-    if (queue.work !== null || (queue.waiting.length === 0 && queue.lowerPriority === null)) return;
+    if (queue.work !== null || (queue.waiting.length === 0 && queue.extra.size === 0)) return;
     queue.work = this.#processQueue(queue).then(() => {
       queue.work = null;
       this.#start(queue);
+      this.#options.onProgress?.(queue.key);
     });
   }
 
@@ -174,14 +212,15 @@ export class Notifier {
       await this.#notify(queue, change);
       queue.running = null;
     }
-    const event = queue.lowerPriority;
-    queue.lowerPriority = null;
-    if (event === null || this.#isStopping) return;
-    queue.running = event;
+    const more = [...queue.extra.values()];
+    queue.extra.clear();
     queue.aborter = new AbortController();
-    for (const command of buildLowerPriorityCommands(event, this.#origin))
-      await this.#run(event, command, queue.aborter.signal);
-    queue.running = null;
+    for (const [event, command] of more) {
+      if (this.#isStopping || queue.waiting.length > 0) return;
+      queue.running = event;
+      await this.#run(queue, event, command);
+      queue.running = null;
+    }
   }
 
   async #notify(queue: SubjectQueue, change: AnyStateChange): Promise<void> {
@@ -197,14 +236,12 @@ export class Notifier {
     // finish.
     const unfinished = last?.state === change.to && last.left.length > 0 ? last.left : null;
     const commands = unfinished === null ? all : all.filter(({ name }) => unfinished.includes(name));
-    const remember = (left: readonly NotifyCommand[]): void =>
-      lastNotified.set(queue.key, { state: change.to, left: left.map(({ name }) => name) });
-    remember(commands);
+    const listNames = (some: readonly NotifyCommand[]): string[] => some.map(({ name }) => name);
+    lastNotified.set(queue.key, { ...(unfinished && last), state: change.to, left: listNames(commands) });
     queue.aborter = new AbortController();
     for (const [index, command] of commands.entries()) {
-      const hasFinished = await this.#run(change, command, queue.aborter.signal);
-      if (!hasFinished) return;
-      remember(commands.slice(index + 1));
+      if (!(await this.#run(queue, change, command))) return;
+      lastNotified.update(queue.key, () => ({ left: listNames(commands.slice(index + 1)) }));
     }
     if (subject === undefined && change.to === 'STOP') lastNotified.set(queue.key, undefined);
   }
@@ -213,30 +250,36 @@ export class Notifier {
    * Runs one notify command.
    * @returns true if the command finished, successfully or not; false if it was aborted
    */
-  async #run({ subject, to }: AnyStateChange, { name, program }: NotifyCommand, signal: AbortSignal): Promise<boolean> {
+  async #run(queue: SubjectQueue, change: AnyStateChange, { name, program }: NotifyCommand): Promise<boolean> {
     const { clock, journal, run } = this.#options;
-    const startedMs = clock.now();
+    const [{ signal }, startedMs] = [queue.aborter, clock.now()];
+    const running = { command: name, since: clock.wall() };
+    const log = (result: ProgramResult): void =>
+      logResult(journal, change, name, signal.aborted ? null : result, Math.round(clock.now() - startedMs));
+    const end = (result: ProgramResult): void => {
+      queue.unended.delete(running);
+      log(result);
+      if (!signal.aborted && !isServiceSubject(change.subject)) this.#recordResult(queue.key, change, name, result);
+    };
+    queue.unended.add(running);
     const result = await run(program, signal);
-    const milliseconds = Math.round(clock.now() - startedMs);
-    const label = `notify command "${name}" for ${subject.name} (${to})`;
-    const fields = { subject: subject.name, type: subject.type, state: to, command: name, milliseconds };
-    if (signal.aborted) {
-      journal.log('warning', 'notify.command_aborted', `${label} was terminated because the agent is stopping`, fields);
-      return false;
+    if (result.ending === undefined) end(result);
+    else log(result);
+    void result.ending?.then(end);
+    return !signal.aborted;
+  }
+
+  #recordResult(key: string, { subject, to }: AnyStateChange, name: string, result: ProgramResult): void {
+    const { journal, lastNotified, onProgress } = this.#options;
+    const state = lastNotified.get(key)?.state;
+    if (state === to && name !== 'lower_priority') lastNotified.setFailure(key, name, result.problem);
+    // A command that was killed has done nothing after the later ones.
+    if (state !== undefined && state !== to && result.exitCode !== null) {
+      lastNotified.update(key, () => ({ endedLate: name }));
+      const message = `notify command "${name}" for ${subject.name} (${to}) ended after the commands for ${state} had started`;
+      journal.log('warning', 'notify.command_out_of_order', message, { subject: subject.name, command: name });
     }
-    const success = `${label} succeeded${formatOutput(result)}`;
-    if (result.isRunning)
-      journal.log(
-        'notice',
-        'notify.command_still_running',
-        `${label} is still running; the next command can start`,
-        fields,
-      );
-    else if (result.problem !== undefined)
-      journal.log('warning', 'notify.command_failed', `${label} failed: ${result.problem}`, fields);
-    else if (result.hint === undefined) journal.log('info', 'notify.command_succeeded', success, fields);
-    else journal.log('warning', 'notify.command_succeeded', `${success} (${result.hint})`, fields);
-    return true;
+    onProgress?.(key);
   }
 
   #logMissed({ subject: { name }, to }: AnyStateChange, { state, left }: LastNotified): void {
@@ -257,9 +300,9 @@ export class Notifier {
   }
 }
 
-function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
+export function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
   if (isServiceSubject(subject)) return true;
-  return Object.values(subject.notify).some(Array.isArray);
+  return listNotifyCommands(subject.notify).length > 0;
 }
 
 /**
@@ -268,9 +311,4 @@ function hasCommands(subject: VrrpSubject | ServiceSubject): boolean {
  */
 function stopsWithAgent(subject: VrrpSubject | ServiceSubject): boolean {
   return !isServiceSubject(subject) || subject.commands.stop !== null;
-}
-
-function formatOutput({ output }: ProgramResult): string {
-  const lines = output.split('\n').filter((line) => line.trim() !== '');
-  return lines.length === 0 ? '' : `: ${lines.slice(-MAX_LOGGED_LINES).join(' | ').slice(-MAX_LOGGED_CHARS)}`;
 }

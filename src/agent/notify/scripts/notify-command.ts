@@ -18,7 +18,7 @@ import type { AnyStateChange } from './state-change-queue.ts';
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 type StateCommandName = 'master' | 'backup' | 'fault' | 'stop';
-export type CommandName = StateCommandName | 'any' | 'lower_priority' | keyof ServiceSubject['commands'];
+export type CommandName = StateCommandName | 'any' | 'lower_priority' | 'confirm' | keyof ServiceSubject['commands'];
 
 export interface NotifyCommand {
   readonly name: CommandName;
@@ -57,6 +57,13 @@ export function buildLowerPriorityCommands(event: StateChange, origin: Notificat
   const { notify } = event.subject;
   const named = notify.lowerPriority ? [{ name: 'lower_priority', run: notify.lowerPriority } as const] : [];
   return toPrograms(named, notify, buildEnvironment(event, 'MASTER', origin));
+}
+
+/** The command always has a time limit, because its answer is needed. */
+export function buildConfirmCommand(change: StateChange, origin: NotificationOrigin): NotifyCommand | undefined {
+  const { timeout: _, ...notify } = change.subject.notify;
+  const named = notify.confirm ? [{ name: 'confirm', run: notify.confirm.run } as const] : [];
+  return toPrograms(named, notify, buildEnvironment(change, 'MASTER', origin))[0];
 }
 
 function toPrograms(

@@ -25,7 +25,14 @@ export interface ReportSources {
 export function reportInstance(instance: Instance, sources: ReportSources): InstanceReport {
   const { router, receiver, authenticator, sockets, routes, nowMs, offsetMs } = sources;
   const trackers = listTrackerStatuses(instance.setup, router.around).map(
-    ({ kind, name, weight, state, isDown }): TrackerReport => ({ kind, name, weight, state, isDown }),
+    ({ kind, name, weight, state, isDown, onFail }): TrackerReport => ({
+      kind,
+      name,
+      weight,
+      state,
+      isDown,
+      ...(onFail && { onFail }),
+    }),
   );
   const { name } = instance.setup;
   const added = router.addedVips.get(name);

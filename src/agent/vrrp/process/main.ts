@@ -67,9 +67,9 @@ export function startVrrpProcess(
       link.broadcastFullReport(); // Report first, so that the verification of a change sees its routes.
       reply({ type: 'configured', error });
     } else if (message.type === 'protections') loadKeyRotations(loop, paths, dependencies);
-    else if (message.type === 'holds') {
+    else if (message.type === 'holds' || message.type === 'tracking') {
       loop.handleMessage(message);
-      link.broadcast([]); // Report now, so that the agent's state stops listing a released hold at once.
+      link.broadcast([]); // Report now, so that the supervisor sees a released hold or a failed tracker at once.
     } else if (message.type !== 'record') loop.handleMessage(message);
     else if (message.on) reply(recording.start());
     else void recording.end('asked').then(reply);

@@ -33,8 +33,8 @@ export function evaluateTrackers(setup: InstanceSetup, tracked: TrackedState, no
   };
 }
 
-function isFault({ weight, isDown }: TrackerStatus): boolean {
-  return weight === 0 && isDown;
+function isFault({ weight, isDown, onFail }: TrackerStatus): boolean {
+  return weight === 0 && isDown && onFail === undefined;
 }
 
 function formatTrackerFault({ kind, name, reverse }: TrackerStatus): string {

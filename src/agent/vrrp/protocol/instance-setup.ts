@@ -54,7 +54,7 @@ export interface InstanceSetup extends Omit<InstanceConfig, (typeof CONVERTED_FI
   readonly advertised: readonly Address[];
   /** All VIPs of the instance: the advertised ones and the extra ones. */
   readonly addresses: readonly VirtualAddress[];
-  /** Set if a `notify.lower_priority` command depends on this instance. */
+  /** Set if a `notify.lower_priority` or `notify.confirm` command depends on this instance. */
   readonly reportsLowerPriority?: true;
   readonly group: Address;
   /** Set if the MASTER may not answer ARP for the first VIP, because a peer or that VIP is on another subnet. */
@@ -99,6 +99,8 @@ export interface Tracker {
   readonly name: string;
   readonly weight: number;
   readonly reverse: boolean;
+  /** If set, the tracker causes no FAULT. The supervisor moves the role (decisions/automatic-step-down.ts). */
+  readonly onFail?: 'hand_over' | undefined;
   /** The state assumed until the first result. If absent, the instance waits for that result. */
   readonly start?: 'up' | 'down';
   /** Set for a script that may need longer for its first result than the instance usually waits. */

@@ -6,7 +6,7 @@
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
 import type { DirectorConfig } from '../../../model/config/config.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
-import { applySyncGroupSettings } from '../../../model/config/sync-group.ts';
+import { applySyncGroupSettings, listNotifySections } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
 import { CONVERTED_FIELDS, type InstanceSetup, type Tracker, type VirtualAddress } from './instance-setup.ts';
@@ -141,25 +141,27 @@ function getFirstResultTime(timeoutMs: number): Pick<Tracker, 'firstResultMs'> {
 }
 
 function resolveTrackers(config: VrrpConfig, { track }: InstanceConfig): InstanceSetup['track'] {
-  const toTracker = (tracker: { readonly name: string; readonly weight: number }): Tracker => ({
-    ...tracker,
-    reverse: false,
+  const toTracker = (
+    name: string,
+    { weight, onFail }: Pick<Tracker, 'weight' | 'onFail'>,
+    reverse = false,
+  ): Tracker => ({
+    name,
+    weight,
+    reverse,
+    ...(onFail && { onFail }),
   });
   const scripts = new Map(config.scripts.map((script) => [script.name, script]));
   return {
-    interfaces: track.interfaces.map(toTracker),
+    interfaces: track.interfaces.map((own) => toTracker(own.name, own)),
     scripts: track.scripts.map((script): Tracker => {
       const { reverse = false, start = 'unknown', timeoutMs = 0 } = scripts.get(script.name) ?? {};
       return { ...script, reverse, ...(start === 'unknown' ? getFirstResultTime(timeoutMs) : { start }) };
     }),
-    services: track.services.map(toTracker),
-    files: track.files.map(({ path, weight }) => toTracker({ name: path, weight })),
+    services: track.services.map((own) => toTracker(own.name, own)),
+    files: track.files.map((own) => toTracker(own.path, own)),
     ...(track.processes && {
-      processes: track.processes.map((process) => ({
-        name: formatProcessTracker(process),
-        weight: process.weight,
-        reverse: process.reverse,
-      })),
+      processes: track.processes.map((own) => toTracker(formatProcessTracker(own), own, own.reverse)),
     }),
   };
 }
@@ -209,7 +211,8 @@ function limitPrefix(vip: VirtualAddress, own: readonly HostAddress[], { realser
   return replacesRoute ? { ...vip, prefixLength: 32 } : vip;
 }
 
-function hasLowerPriorityCommand(instance: InstanceConfig, { syncGroups }: Pick<VrrpConfig, 'syncGroups'>): boolean {
-  const groups = syncGroups.filter(({ members }) => members.includes(instance.name));
-  return [instance, ...groups].some(({ notify }) => notify.lowerPriority !== undefined);
+function hasLowerPriorityCommand({ name }: InstanceConfig, config: VrrpConfig): boolean {
+  return listNotifySections(config, [name]).some(
+    ({ lowerPriority, confirm }) => (lowerPriority ?? confirm) !== undefined,
+  );
 }

@@ -3,6 +3,7 @@
  * the realserver's response. Does no I/O.
  */
 
+import { diagnoseApplications } from './application-rules.ts';
 import { diagnoseBlocks } from './block-rules.ts';
 import type { ClusterEvidence } from './diagnostic-data.ts';
 import {
@@ -28,6 +29,7 @@ const RULES = [
   diagnoseDrains,
   diagnoseHosts,
   diagnoseListenerProbes,
+  diagnoseApplications,
 ];
 
 /**

@@ -24,8 +24,10 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
   'path.handshakes_failed': 'answer',
 };
 
-/** A broken realserver that gets no traffic does not stop a change. It is still a problem that an operator must fix. */
-const BROKEN_REALSERVER = new Set([
+/** These warnings do not stop a change. They are still problems that an operator must fix. */
+const PROBLEM_WARNINGS = new Set([
+  'state.master_command_failed',
+  'state.command_out_of_order',
   'state.realserver_down',
   'path.probe_failed',
   'path.not_listening',
@@ -55,7 +57,7 @@ function toDoctorFinding(finding: VerificationFinding, directors: readonly strin
   return {
     code,
     step: STEPS[code] ?? (isPath ? 'realserver' : isNotice(finding) ? 'host' : 'owner'),
-    severity: severity === 'failure' || BROKEN_REALSERVER.has(code) ? 'problem' : 'remark',
+    severity: severity === 'failure' || PROBLEM_WARNINGS.has(code) ? 'problem' : 'remark',
     host: realserver ?? director,
     service,
     what: message,

@@ -3,7 +3,7 @@
  * 1. Waits until the next MASTER has copied the connection table, and prevents the other BACKUPs from becoming MASTER.
  * 2. Tells the MASTER to step down, and polls the old and the new MASTER. The old MASTER keeps serving its existing
  * connections for a while (its "lame-duck" period).
- * 3. Ends that period once the new MASTER has all connections.
+ * 3. Ends that period once the new MASTER has passed its test and has all connections.
  *
  * If lvsctl is killed, the agents complete the hand-over by themselves.
  */
@@ -24,6 +24,7 @@ import { awaitResync, withResyncRequest } from './await-resync.ts';
 import { formatInstanceNames, listParts } from './batch-moves.ts';
 import type { FailoverMove } from './failover-move.ts';
 import { type Counts, formatConnectionCount, type HandOverResult, toResyncOutcome } from './hand-over-result.ts';
+import type { TakeoverVerdict } from './judge-takeover.ts';
 import { createUnsyncedCounter, type UnsyncedCount } from './unsynced-connections.ts';
 
 /**
@@ -72,6 +73,10 @@ export interface HandOverOptions {
   readonly resyncWaitMs?: number;
   /** Asks whether to continue with a hand-over that would lose this many NAT connections. */
   readonly mayLose: (connections: number, isEstimate: boolean) => Promise<boolean>;
+  /** Tests the new MASTER while the old one still accepts packets for the VIPs. */
+  readonly test?: (() => Promise<TakeoverVerdict>) | undefined;
+  /** Leaves the end of the lame-duck period to the agents, because a provider may not have moved the address yet. */
+  readonly keepsLameDuck?: boolean;
   readonly doing: (director: string, what: string) => void;
   readonly stopping: () => boolean;
   /**
@@ -99,8 +104,14 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
   try {
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
+    const { problems = [], warnings = [] } = (await options.test?.()) ?? {};
+    if (problems.length > 0) return { ...toFailedResult(problems.join('; ')), isUnfit: true };
     const { left, after } = waitMs > 0 ? await finishHandOver(options, resyncWaitMs) : { after: [] };
-    const done = { outcome: 'done', seconds: transfer.seconds, ...toResyncOutcome(move, before, after) } as const;
+    const done = {
+      outcome: 'done',
+      seconds: transfer.seconds,
+      ...toResyncOutcome(move, before, after, warnings),
+    } as const;
     if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
     return { ...done, left: left?.count ?? null, ...toCounts(left) };
   } finally {
@@ -130,7 +141,8 @@ async function finishHandOver(
   // The takeover or the count can start another resync, and only a lame duck still offers its entries.
   const after = await waitForResync(options, left.count === 0 ? resyncWaitMs : 0);
   // An estimate can miss a few connections, so the agents then end the relay themselves.
-  if (left.count === 0 && !left.isEstimate && !after.some(isUnderWay)) await endRelay(options);
+  const isFinished = left.count === 0 && !left.isEstimate && !after.some(isUnderWay);
+  if (isFinished && !options.keepsLameDuck) await endRelay(options);
   return { left, after };
 }
 
@@ -291,7 +303,7 @@ function toFailedResult(message: string): Extract<HandOverResult, { outcome: 'fa
   return { outcome: 'failed', message };
 }
 
-function getAgent(directors: ReadonlyMap<string, DirectorAgent>, name: string): DirectorAgent {
+export function getAgent(directors: ReadonlyMap<string, DirectorAgent>, name: string): DirectorAgent {
   const agent = directors.get(name);
   if (agent === undefined) throw new RangeError(`no connection to ${name}`);
   return agent;

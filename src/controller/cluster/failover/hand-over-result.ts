@@ -13,7 +13,7 @@ export interface Counts {
 }
 
 interface ResyncOutcome {
-  /** What the new MASTER may lack because its resync was not complete. */
+  /** The warnings of the new MASTER's test, and what it may lack because its resync was not complete. */
   readonly caveats?: readonly string[];
   /** Set if its resync was still under way at the end of the wait, so that the old MASTER must keep running. */
   readonly resyncing?: true;
@@ -24,17 +24,24 @@ export type HandOverResult =
   | ({ readonly outcome: 'done'; readonly seconds: number; readonly left: number | null } & Counts & ResyncOutcome)
   /** The hand-over would lose connections and the operator did not accept this loss, so nothing was changed. */
   | ({ readonly outcome: 'refused' } & Counts)
-  | { readonly outcome: 'failed'; readonly message: string };
+  /** A notify command failed on the new MASTER, so the old one has the role again. */
+  | { readonly outcome: 'returned'; readonly message: string }
+  /** `isUnfit` is set if the role has moved, but the new MASTER has failed its test. */
+  | { readonly outcome: 'failed'; readonly message: string; readonly isUnfit?: true };
+
+export const RETURNED_HINT =
+  'correct the command or its cause, and try again; if its exit code does not matter, add --force';
 
 /** A resync that completes after the takeover does not undo the earlier gap, because clients have arrived meanwhile. */
 export function toResyncOutcome(
   { to }: FailoverMove,
   before: readonly ResyncState[],
   after: readonly ResyncState[],
+  warnings: readonly string[],
 ): ResyncOutcome {
   const resync = after[0] ?? before[0];
-  if (resync === undefined) return {};
-  return { caveats: [describeResyncCaveat(to, resync)], ...(after.some(isUnderWay) && { resyncing: true }) };
+  const caveats = [...warnings, ...(resync === undefined ? [] : [describeResyncCaveat(to, resync)])];
+  return { ...(caveats.length > 0 && { caveats }), ...(after.some(isUnderWay) && { resyncing: true }) };
 }
 
 /** Lists what a hand-over may have lost besides the counted connections. */

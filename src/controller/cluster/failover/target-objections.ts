@@ -24,7 +24,7 @@ export function findTargetObjections(config: Config, move: Move, verification: V
           finding.director === director &&
           finding.instance === null &&
           (finding.service ?? service) === service &&
-          !hasCode(finding, 'state.peer_not_heard'),
+          !hasCode(finding, 'state.peer_not_heard', 'state.tracker_down'),
       ),
     );
     const rate = (director: string, own: readonly VerificationFinding[] = []): number =>
@@ -35,10 +35,15 @@ export function findTargetObjections(config: Config, move: Move, verification: V
       onMaster?.some((other) => isPath(other) && other.realserver === finding.realserver) ?? false;
     return (onTarget ?? []).filter((finding) => isPath(finding) && !isShared(finding));
   });
-  return [...new Set(objections)];
+  const listSick = (director: string): VerificationFinding[] =>
+    failures.filter(
+      (own) =>
+        own.director === director && hasCode(own, 'state.tracker_down') && move.instances.includes(own.instance ?? ''),
+    );
+  return [...new Set(objections), ...(listSick(move.from).length === 0 ? listSick(move.to) : [])];
 }
 
-export function listMovingServices({ instances, services }: Config, move: Move): string[] {
+export function listMovingServices({ instances, services }: Config, move: Pick<Move, 'instances'>): string[] {
   const moving = instances.filter(({ name }) => move.instances.includes(name));
   const vips = new Set(moving.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
   // The marked packets of a service without `listen` can be for any VIP.

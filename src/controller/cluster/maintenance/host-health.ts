@@ -4,8 +4,8 @@ import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, isUnread } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isUnread } from '../../../model/status/director-view.ts';
+import { formatTrackerAlarm, listOwnedTrackers, type OwnedTracker } from '../../../model/status/vrrp-tracker-status.ts';
 import { findJoinProblem } from '../announcement/await-announcement.ts';
 import { findDirectorProblem } from '../verify/select-findings.ts';
 
@@ -80,4 +80,31 @@ function findServiceHealthProblem(
     ranAt === undefined || isLameDuck ? since < backAtMs && state.at < backAtMs + probeMs : (ranAt ?? 0) < backAtMs,
   );
   return isStale ? `${state.director} has no new check result yet` : null;
+}
+
+/**
+ * Lists the trackers that a director need not have up after its maintenance: those that are down before it. For a
+ * MASTER, also those that are down on every BACKUP, because such a tracker can follow the role.
+ */
+export function listExcusedTrackers(states: readonly AgentState[], director: string): Set<string> {
+  const all = states.flatMap((state) => listOwnedTrackers(state).map((own) => ({ ...own, director: state.director })));
+  const isExcused = (own: OwnedTracker): boolean => {
+    const onBackups = all.filter((other) => toTrackerKey(other) === toTrackerKey(own) && !other.isServing);
+    return (
+      own.tracker.isDown || (own.isServing && onBackups.length > 0 && onBackups.every(({ tracker }) => tracker.isDown))
+    );
+  };
+  return new Set(all.filter((own) => own.director === director && isExcused(own)).map(toTrackerKey));
+}
+
+function toTrackerKey({ owner, tracker }: OwnedTracker): string {
+  return `${owner} ${tracker.kind} ${tracker.name}`;
+}
+
+/** Describes the trackers that are down. The health of a service does not count, because the director is not its cause. */
+export function listDownTrackers(state: AgentState | undefined | null, excused: ReadonlySet<string>): string[] {
+  const awaited = (state ? listOwnedTrackers(state) : []).filter(
+    (own) => own.tracker.kind !== 'service' && !excused.has(toTrackerKey(own)),
+  );
+  return [...new Set(awaited.flatMap(({ tracker }) => formatTrackerAlarm(tracker)))];
 }

@@ -15,6 +15,7 @@ import type { FailoverMove } from '../failover/failover-move.ts';
 import { listDrainTargets, type MaintainedHost } from './batches.ts';
 import { type DirectorWait, fetchAllStates, fetchAllViews } from './director-connections.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
+import { listExcusedTrackers } from './host-health.ts';
 import type { MaintenanceOptions } from './maintenance-options.ts';
 import type { HostProblem } from './maintenance-verifier.ts';
 import { evacuateDirector } from './move-master-roles.ts';
@@ -53,6 +54,7 @@ export class HostLifeCycle {
   /** The hosts that this run has begun to take out, until every director has confirmed their return. */
   readonly #out = new Map<MaintainedHost, { readonly since: number; readonly isInherited: boolean }>();
   readonly #moved: MovedRole[] = [];
+  readonly #excusedTrackers = new Map<string, ReadonlySet<string>>();
 
   constructor(run: MaintenanceOptions) {
     this.#run = run;
@@ -64,7 +66,9 @@ export class HostLifeCycle {
    * @returns the drains once the work may start, otherwise the reason why it may not
    */
   async takeOut(hosts: readonly MaintainedHost[]): Promise<readonly RealserverDrainResult[] | HostProblem> {
-    const earlier = listHostsOutOfService(await fetchAllStates(toDirectorWait(this.#run)));
+    const states = await fetchAllStates(toDirectorWait(this.#run));
+    const earlier = listHostsOutOfService(states);
+    for (const { name } of hosts) this.#excusedTrackers.set(name, listExcusedTrackers(states, name));
     for (const host of hosts) this.#out.set(host, { since: Date.now(), isInherited: earlier.has(host.name) });
     let isOut = false;
     try {
@@ -79,7 +83,7 @@ export class HostLifeCycle {
   /** @returns null once the host has passed its tests and is in service, otherwise the reason why it is not */
   async testAndReturn(host: MaintainedHost): Promise<HostProblem | null> {
     const run = this.#run;
-    const problem = await waitUntilReady(run, host);
+    const problem = await waitUntilReady(run, host, this.#excusedTrackers.get(host.name) ?? new Set());
     if (problem !== null) return problem;
     // The first Ctrl-C lets the host return.
     const wait = { ...toDirectorWait(run), stopping: () => run.signal.aborted };

@@ -18,6 +18,8 @@ export interface MaintenanceOptions {
   readonly owner: string;
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
+  /** Skips the test of the notify commands on a new MASTER. */
+  readonly force: boolean;
   /**
    * The timeout for each wait: for draining, the maintenance work, health checks and the paths. If null,
    * the defaults are the services' `drain.timeout` for draining, 30 minutes for the work, 5 minutes for health

@@ -1,22 +1,22 @@
 /** Prepares a director for maintenance by moving its MASTER roles to other directors. */
 
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState } from '../../../model/status/director-view.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { selectNextInstances } from '../failover/batch-moves.ts';
-import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
-import { listHandOverAddresses } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import {
+  type Counts,
   describeReturnedRole,
   describeUncounted,
   describeUnfinished,
   formatConnectionCount,
   type HandOverResult,
   listCaveats,
+  RETURNED_HINT,
 } from '../failover/hand-over-result.ts';
+import { handOverWithTest } from '../failover/tested-hand-over.ts';
 import type { PollClock } from '../poll-clock.ts';
 import { hasCode } from '../verify/state-finding.ts';
 import { verifyState } from '../verify/state-verification.ts';
@@ -32,6 +32,8 @@ export interface EvacuationOptions {
   readonly connections: DirectorConnections;
   readonly verifier: MaintenanceVerifier;
   readonly director: string;
+  /** Skips the test of the successor's notify commands. */
+  readonly force: boolean;
   /** How long to wait for the successor's resync. null uses the agent's own limit. */
   readonly resyncTimeoutMs: number | null;
   readonly doing: (host: string, what: string) => void;
@@ -97,35 +99,38 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
   const { config, connections, verifier, director } = options;
   const problem = summarizeFailures(await verifier.verifyDirector(move.to));
   if (problem !== null) return { ...problem, why: `${move.to} cannot take over from ${director}: ${problem.why}` };
-  const result = await handOver({
+  const result = await handOverWithTest({
+    config,
+    force: options.force,
     move,
     directors: connections.agents(),
     time: options.time,
     doing: options.doing,
     stopping: options.stopping,
-    ...listHandOverAddresses(config, move),
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
     resyncWaitMs: options.resyncTimeoutMs ?? RESYNC_LIMIT_MS,
     mayLose: async () => false,
   });
-  if (result.outcome === 'done') options.onMoved(move);
-  if (result.outcome === 'done') for (const caveat of listCaveats(move, result)) options.warn(caveat);
-  if (result.outcome === 'done' && result.uncounted) options.warn(describeUncounted(move));
-  else if (result.outcome === 'done' && result.estimated)
-    options.warn(
-      `the connections of ${move.from} could not be listed, so only the counters show what ${move.to} knows`,
-    );
+  if (result.outcome === 'done') {
+    options.onMoved(move);
+    for (const warning of [...listCaveats(move, result), ...describeCounting(move, result)]) options.warn(warning);
+  }
   const why = describeIncompleteHandOver(move, result);
-  return why === null
-    ? null
-    : {
-        why: `cannot take ${director} out of service: ${why}`,
-        hints: [`lvsctl failover ${move.parts ? `--to ${move.to}` : move.instances[0]}`],
-      };
+  const hint =
+    result.outcome === 'returned'
+      ? RETURNED_HINT
+      : `lvsctl failover ${move.parts ? `--to ${move.to}` : move.instances[0]}`;
+  return why === null ? null : { why: `cannot take ${director} out of service: ${why}`, hints: [hint] };
+}
+
+function describeCounting(move: FailoverMove, { uncounted, estimated }: Counts): string[] {
+  if (uncounted) return [describeUncounted(move)];
+  const estimate = `the connections of ${move.from} could not be listed, so only the counters show what ${move.to} knows`;
+  return estimated ? [estimate] : [];
 }
 
 function describeIncompleteHandOver(move: FailoverMove, result: HandOverResult): string | null {
-  if (result.outcome === 'failed') return result.message;
+  if ('message' in result) return result.message;
   if (result.outcome === 'refused')
     return `a failover would lose ${formatConnectionCount(result.lost, result.estimated)} (NAT)`;
   return describeUnfinished(move, result);

@@ -1,13 +1,14 @@
 /** Waits until a host can serve clients again after its maintenance. */
+
 import type { Config } from '../../../model/config/config.ts';
+import { findReadState } from '../../../model/status/director-view.ts';
 import { formatResync, isUnderWay, RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
 import { awaitResync } from '../failover/await-resync.ts';
 import { describeResyncCaveat } from '../failover/connection-caveats.ts';
 import { type PollClock, pollUntil } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
-import type { DirectorConnections } from './director-connections.ts';
-import { fetchState } from './director-connections.ts';
-import { findHostProblem } from './host-health.ts';
+import { type DirectorConnections, fetchState } from './director-connections.ts';
+import { findHostProblem, listDownTrackers } from './host-health.ts';
 import { type HostProblem, type MaintenanceVerifier, summarizeFailures } from './maintenance-verifier.ts';
 import { runStep } from './step-progress.ts';
 
@@ -30,8 +31,15 @@ export interface ReadinessOptions {
   readonly time: PollClock;
 }
 
-/** @returns null once the host passes its checks and its paths work, or the problem after a timeout or abort */
-export async function waitUntilReady(run: ReadinessOptions, host: MaintainedHost): Promise<HostProblem | null> {
+/**
+ * @param excused - the trackers that may stay down (`listExcusedTrackers`)
+ * @returns null once the host passes its checks and its paths work, or the problem after a timeout or abort
+ */
+export async function waitUntilReady(
+  run: ReadinessOptions,
+  host: MaintainedHost,
+  excused: ReadonlySet<string>,
+): Promise<HostProblem | null> {
   const { config, connections, verifier } = run;
   const inStep = (
     step: 'checking health' | 'testing paths',
@@ -52,11 +60,19 @@ export async function waitUntilReady(run: ReadinessOptions, host: MaintainedHost
     );
   };
   const backAt = new Map<string, number>();
+  let stillDown: readonly string[] = [];
   const unhealthy = await inStep('checking health', DEFAULT_HEALTH_TIMEOUT_MS, async () => {
-    const why = findHostProblem(config, await connections.views(), host, backAt);
-    return why === null ? null : { why, hints: [] };
+    const views = await connections.views();
+    const state = host.isDirector ? findReadState(views, host.name) : null;
+    const why = findHostProblem(config, views, host, backAt) ?? listDownTrackers(state, excused)[0];
+    stillDown = listDownTrackers(state, new Set());
+    return why === undefined ? null : { why, hints: [] };
   });
   if (unhealthy !== null) return { ...unhealthy, why: `not healthy after maintenance: ${unhealthy.why}` };
+  for (const alarm of stillDown)
+    run.reporter.warn(
+      `${host.name}: ${alarm}; lvsctl does not wait for it, because it was down here or on all BACKUPs before`,
+    );
   const progress = host.isDirector ? await waitForResync(run, host.name) : null;
   if (progress !== null)
     return { why: `does not know all connections yet: ${progress}`, hints: ['lvsctl status shows the progress'] };

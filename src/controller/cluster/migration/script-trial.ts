@@ -2,10 +2,13 @@
  * Runs a command once on a director, with the user, environment, time limit and sandbox that the agent would use.
  * The trial needs nothing from lvsctl on the host, and leaves nothing behind apart from what the script itself does.
  */
+
 import { COMMAND_ENVIRONMENT } from '../../../model/command-environment.ts';
 import type { Argv } from '../../../model/config/field-schemas.ts';
 import { findSandboxHint } from '../../../model/config/sandbox-hint.ts';
 import type { RunAs } from '../../../model/config/schema/run-as.ts';
+import { listSecretValues, revealValues } from '../../../model/config/secret-source.ts';
+import { createSecretRedactor } from '../../../model/redact-secrets.ts';
 import { AGENT_CAPABILITIES, listSandboxSettings, SCRIPT_USER } from '../../host/desired/agent-units.ts';
 import { describeCommands, PING_GROUP_RANGE } from '../../host/desired/director-commands.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -51,7 +54,7 @@ const TIMEOUT_CODES: readonly number[] = [124, 137];
  * because a daemon that the script starts would keep a pipe open.
  */
 const RUN_SCRIPT = `f=$(mktemp) && exec 3>"$f" 4<"$f" && rm "$f" || exit
-timeout -k 1 "$0" env -i HOME="$HOME" USER="$USER" LOGNAME="$USER" "$@" </dev/null >/dev/null 2>&3 3>&- 4<&-
+timeout -k 1 "$0" env -i HOME="$HOME" USER="$USER" LOGNAME="$USER" "$@" >/dev/null 2>&3 3>&- 4<&-
 echo "${RESULT_MARK} $?"
 tail -c 400 <&4`;
 
@@ -60,7 +63,7 @@ tail -c 400 <&4`;
  * such a setting in the agent's unit file, but rejects it here.
  */
 const START_UNIT = `lvs_start_unit() {
-  lvs_output=$(systemd-run --quiet --wait --pipe --collect "$@" 2>&1)
+  lvs_output=$(printf %s "$lvs_exports" | systemd-run --quiet --wait --pipe --collect "$@" 2>&1)
   lvs_count=$#
   for lvs_word; do
     shift
@@ -69,6 +72,9 @@ const START_UNIT = `lvs_start_unit() {
   done
   if [ $# = "$lvs_count" ]; then printf '%s\\n' "$lvs_output"; else lvs_start_unit "$@"; fi
 }`;
+
+/** The variables of `env` arrive on stdin, because a secret must not be an argument. */
+const READ_EXPORTS = ['/bin/sh', '-c', 'eval "$(cat)"; exec "$@"', 'sh'];
 
 function renderTrial(script: TrialCommand, facts: HostFacts): string {
   // The trial runs as `nobody` until `lvsctl apply` has created the default user. Neither user owns any files.
@@ -80,14 +86,16 @@ function renderTrial(script: TrialCommand, facts: HostFacts): string {
     ...(script.unconfined ? ['KillMode=process'] : listTrialSandbox(script, facts)),
   ];
   const variables = Object.entries({ ...COMMAND_ENVIRONMENT, ...script.environment }).map((pair) => pair.join('='));
-  const command = ['/bin/sh', '-c', RUN_SCRIPT, String(script.timeoutMs / 1000), ...variables, ...script.run];
+  const exports = Object.entries(revealValues(script.env)).map(([name, value]) => `export ${name}=${quote(value)}`);
+  const run = script.env === undefined ? script.run : [...READ_EXPORTS, ...script.run];
+  const command = ['/bin/sh', '-c', RUN_SCRIPT, String(script.timeoutMs / 1000), ...variables, ...run];
   const words = [
     `--description=lvsctl trial of ${script.name}`,
     ...settings.map((setting) => `--property=${setting}`),
     // systemd expands variables in a command line.
     ...command.map((word) => word.replaceAll('$', () => '$$')),
   ];
-  return `${START_UNIT}\nlvs_start_unit ${words.map(quote).join(' ')}\n:`;
+  return `lvs_exports=${quote(exports.join('\n'))}\n${START_UNIT}\nlvs_start_unit ${words.map(quote).join(' ')}\n:`;
 }
 
 function listTrialSandbox({ user }: TrialCommand, { sysctls }: HostFacts): string[] {
@@ -106,7 +114,7 @@ export function parseTrialResult(script: TrialCommand, { stdout }: Pick<StepResu
   if (status === '0') return { outcome: 'passed' };
   if (TIMEOUT_CODES.includes(Number(status)))
     return { outcome: 'failed', problem: `it timed out after ${script.timeoutMs} ms`, exitCode: null };
-  const output = rest.trim();
+  const output = createSecretRedactor(listSecretValues(script.env))(rest.trim());
   const hint = findSandboxHint(script, output, false);
   const details = `${output === '' ? '' : `: ${output}`}${hint === undefined ? '' : ` (${hint})`}`;
   return { outcome: 'failed', problem: `it exited with code ${status}${details}`, exitCode: Number(status) };

@@ -110,6 +110,6 @@ function causesFault({ config, director }: ScriptVerification, { name, address }
   return config.instances.some(
     ({ speakers, track }) =>
       speakers.some((speaker) => speaker.director === director) &&
-      track.scripts.some((tracker) => tracker.name === name && tracker.weight === 0),
+      track.scripts.some((tracker) => tracker.name === name && tracker.weight === 0 && !tracker.onFail),
   );
 }

@@ -1,4 +1,5 @@
 /** Moves the MASTER roles of a removed director to the remaining directors, with planned failovers. */
+
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
@@ -6,11 +7,10 @@ import { failHost, type HostRun, type Run, reportActivity } from '../apply/execu
 import { refreshAgent } from '../apply/wait-for-agents.ts';
 import { createDirectorAgent } from '../director-agent.ts';
 import { formatInstanceNames, selectNextInstances } from '../failover/batch-moves.ts';
-import { handOver } from '../failover/failover.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
-import { listHandOverAddresses } from '../failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../failover/failover-plan.ts';
 import { describeResyncing, listCaveats, RESYNCING_HINT } from '../failover/hand-over-result.ts';
+import { handOverWithTest } from '../failover/tested-hand-over.ts';
 import { requireWorkingPaths } from '../failover/verify-failover.ts';
 import { readRecords } from '../history/director-records.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
@@ -69,17 +69,18 @@ async function handOverNext(
     throw new HostError(name, `cannot hand over ${formatInstanceNames(instances)}: the configuration is unreadable`);
   const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
   const move = await chooseMove(running.config, hosts, name, instances);
-  const result = await handOver({
+  const result = await handOverWithTest({
+    config: running.config,
+    force: false,
     move,
     directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
-    ...listHandOverAddresses(running.config, move),
     waitMs: CONNECTIONS_TIMEOUT_MS,
     resyncWaitMs: RESYNC_LIMIT_MS,
     mayLose: async () => true,
     doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
     stopping: run.stopping,
   });
-  if (result.outcome === 'failed') throw new HostError(name, result.message, [SUCCESSOR_HINT]);
+  if ('message' in result) throw new HostError(name, result.message, [SUCCESSOR_HINT]);
   run.emit({
     type: 'changed',
     host: move.to,

@@ -1,15 +1,19 @@
 /** Decides how long a state finding may last after a change before it counts. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { hasCode } from './state-finding.ts';
+import type { StateCode } from './state-finding.ts';
 
 /** The agent reads the IPVS table, and gets a report from its VRRP process, at least once a second. */
 const REPORT_DELAY_MS = 1_500;
 /** A starting agent waits up to 2 s for its peers, which send a message every second. */
 const PEER_DELAY_MS = 3_000;
-/** A BGP session needs a few seconds after a reset. A joining director also waits for its link, checks and resync. */
-const ANNOUNCEMENT_DELAYS_MS: Readonly<Record<string, number>> = {
+const FIXED_DELAYS_MS: Readonly<Partial<Record<StateCode, number>>> = {
+  // Most commands that fail do so at once. `failover` and `maintain` have their own, longer wait.
+  'state.master_command_pending': 10_000,
+  'state.confirm_denied': 30_000,
+  // A BGP session needs a few seconds after a reset. A joining director also waits for its link, checks and resync.
   'state.announcement_pending': 60_000,
   'state.not_announced': 20_000,
   'state.route_not_exported': 20_000,
@@ -30,15 +34,18 @@ export function createSettleTimes(config: Config, awaitsRecovery: boolean): (fin
   const electionMs = 4 * findMax(config.instances.map(({ advertIntervalMs }) => advertIntervalMs)) + PEER_DELAY_MS;
   const variants = new Set(config.directors.map(({ name }) => selectDirectorConfig(config, name)));
   const checkMs = findMax([...variants].flatMap(listCheckDelays)) + REPORT_DELAY_MS;
-  const getSettleMs = (finding: VerificationFinding): number => {
-    if (hasCode(finding, 'state.check_pending', 'state.tracker_pending')) return checkMs;
-    if (hasCode(finding, 'state.vip_pending')) return electionMs;
-    if (finding.severity !== 'failure') return 0;
-    if (hasCode(finding, 'state.no_healthy_realserver')) return awaitsRecovery ? checkMs : REPORT_DELAY_MS;
-    if (hasCode(finding, 'state.table_not_programmed', 'state.fault')) return REPORT_DELAY_MS;
-    return hasCode(finding, 'state.peer_not_heard') ? PEER_DELAY_MS : electionMs;
-  };
-  return (finding) => Math.min(ANNOUNCEMENT_DELAYS_MS[finding.code] ?? getSettleMs(finding), MAX_SETTLE_MS);
+  const byCode: Readonly<Partial<Record<string, number>>> = {
+    ...FIXED_DELAYS_MS,
+    'state.check_pending': checkMs,
+    'state.tracker_pending': checkMs,
+    'state.tracker_down': checkMs + electionMs,
+    'state.vip_pending': electionMs,
+    'state.no_healthy_realserver': awaitsRecovery ? checkMs : REPORT_DELAY_MS,
+    'state.table_not_programmed': REPORT_DELAY_MS,
+    'state.fault': REPORT_DELAY_MS,
+    'state.peer_not_heard': PEER_DELAY_MS,
+  } satisfies Partial<Record<StateCode, number>>;
+  return ({ code, severity }) => Math.min(byCode[code] ?? (severity === 'failure' ? electionMs : 0), MAX_SETTLE_MS);
 }
 
 /** Lists the time that each check and tracked script needs to change its verdict in either direction. */

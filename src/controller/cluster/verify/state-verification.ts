@@ -21,6 +21,7 @@ import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/tr
 import { formatSilentPeer } from '../../../model/status/unresponsive-peer-alarm.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { verifyAnnouncements } from './announcement-state.ts';
+import { listApplicationAlarms, verifyApplications } from './application-state.ts';
 import { verifyBlocks } from './block-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
 import { verifyServices } from './service-state.ts';
@@ -50,6 +51,7 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Ver
       .flatMap(({ director, state }) => [
         ...verifyPeerSync(director, state, views),
         ...verifyServices(selectDirectorConfig(config, director), director, state),
+        ...verifyApplications(director, state),
         ...verifyDirector(director, state, views),
       ]),
   ];
@@ -97,12 +99,14 @@ function verifyDirector(director: string, state: AgentState, views: readonly Dir
   const expected = views
     .filter(isUnread)
     .flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
+  const reported = listApplicationAlarms(state);
+  const isNews = (alarm: string): boolean => !reported.has(alarm) && !expected.some((text) => alarm.startsWith(text));
   const errors = [config.error, ipvs.inSync ? ipvs.error : null].filter((error) => error !== null);
   const newest = Math.max(...listReadStates(views).map((own) => getConfirmedConfig(own).generation));
   const outdated = `its configuration is outdated (generation ${config.generation}, another director has ${newest}); run lvsctl apply`;
   const syncFault = sync?.sends ? 'only sends' : sync?.hears ? 'only receives' : 'is off';
   const texts: [StateCode, readonly string[]][] = [
-    ['state.agent_alarm', [...alarms, ...errors].filter((alarm) => !expected.some((text) => alarm.startsWith(text)))],
+    ['state.agent_alarm', [...alarms, ...errors].filter(isNews)],
     ['state.held', holds.flatMap(formatHoldAlarm)],
     ['state.stale_drain', overrides.flatMap((override) => formatStaleDrainAlarm(override, at))],
     [

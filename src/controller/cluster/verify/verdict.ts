@@ -9,9 +9,9 @@ import { indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import { showsDeadApplication } from './application-state.ts';
 import { listServedAddresses } from './external-vip-state.ts';
 import { listServiceChecks } from './service-lookup.ts';
 import { concernsAnnouncement, hasCode } from './state-finding.ts';
@@ -69,6 +69,7 @@ function failsCommand(
 ): boolean {
   if (finding.severity !== 'failure') return false;
   if (finding.director === null || concernsAnnouncement(finding)) return true;
+  if (hasCode(finding, 'state.tracker_down', 'state.confirm_denied')) return showsDeadApplication(finding, views);
   if (
     hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict', 'state.route_missing')
   )

@@ -8,9 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
 import type { DirectorAgent } from '../../cluster/director-agent.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import { handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
-import { listHandOverAddresses } from '../../cluster/failover/failover-move.ts';
 import {
   type FailoverPlan,
   FailoverRefusedError,
@@ -20,9 +18,9 @@ import {
   validateFailoverRequest,
 } from '../../cluster/failover/failover-plan.ts';
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/hand-over-result.ts';
+import { handOverWithTest } from '../../cluster/failover/tested-hand-over.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
-import type { HostFailure } from '../../cluster/host-failure.ts';
-import { toHostFailure } from '../../cluster/host-failure.ts';
+import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
@@ -56,6 +54,8 @@ In DR and TUN mode no connection is lost. The old MASTER keeps serving until the
 then relays packets to the old one for connections that have not been synced yet.
 In NAT mode, connections that are not synced to the new MASTER are lost. lvsctl counts them before it starts.
 
+lvsctl waits for the notify commands of the new MASTER. If one fails there but not on the old MASTER, the role returns.
+
 Examples:
   lvsctl failover                           move the only VRRP instance to the next director
   lvsctl failover public --to lb2           move one instance to lb2
@@ -66,7 +66,8 @@ Examples:
 Exit codes:
   0    success; the old MASTER can be shut down
   2    the new director did not take over, a director failed, or clients are not served afterwards
-  3    refused because the new director cannot serve or connections would be lost; or some are not synced yet
+  3    refused because the new director cannot serve or connections would be lost; or some are not synced yet;
+       or a notify command failed, and the role has returned
   4    a director is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -89,7 +90,10 @@ export function failoverCommand(): Command {
     .option('--timeout <duration>', 'how long to wait until all connections are synced to the new MASTER', '2m')
     .option('--allow-loss <connections>', 'in NAT mode, fail over if at most this many connections would be lost')
     .option('--yes', 'in NAT mode, fail over no matter how many connections would be lost')
-    .option('--force', 'fail over even if the new director would serve the clients worse than the current MASTER')
+    .option(
+      '--force',
+      'fail over even if the new director would serve the clients worse than the current MASTER, and do not test its notify commands',
+    )
     .addHelpText('after', EXAMPLES)
     .action(async (instance: string | undefined, _options, command: Command) => {
       process.exitCode = await failover(instance ?? null, command.optsWithGlobals<FailoverOptions>());
@@ -118,7 +122,7 @@ async function failover(instance: string | null, options: FailoverOptions): Prom
         onWait: (host, why) => output.note(`${host}: ${why}`),
       });
       const withAccess = createClusterAccess({ config, targets, connect }, async () => pool.connections, undefined);
-      const context = { output, stopping: interrupt.stopping, ...limits };
+      const context = { output, stopping: interrupt.stopping, force: request.force, ...limits };
       return await withAccess(null, (access) => moveRoles(access, pool, request, context));
     } finally {
       interrupt.end();
@@ -194,6 +198,7 @@ async function translatePlanErrors<Result>(work: () => Result | Promise<Result>)
 }
 
 interface HandOverContext extends FailoverLimits {
+  readonly force: boolean;
   readonly output: Output;
   readonly stopping: () => boolean;
 }
@@ -203,7 +208,7 @@ async function handOverAll(
   config: Config,
   agents: ReadonlyMap<string, DirectorAgent>,
   { moves }: FailoverPlan,
-  { output, stopping, waitMs, allowLoss }: HandOverContext,
+  { output, stopping, waitMs, allowLoss, force }: HandOverContext,
 ): Promise<CompletedHandOver[]> {
   const done: CompletedHandOver[] = [];
   for (const move of moves) {
@@ -219,10 +224,11 @@ async function handOverAll(
         ))
       );
     };
-    const result = await handOver({
+    const result = await handOverWithTest({
+      config,
+      force,
       move,
       directors: agents,
-      ...listHandOverAddresses(config, move),
       waitMs,
       mayLose,
       stopping,

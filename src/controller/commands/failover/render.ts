@@ -10,6 +10,7 @@ import {
   formatConnectionCount,
   type HandOverResult,
   listCaveats,
+  RETURNED_HINT,
 } from '../../cluster/failover/hand-over-result.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
@@ -17,6 +18,7 @@ import type { Output } from '../../output/output.ts';
 export function listHandOverProblems(move: FailoverMove, result: HandOverResult): CommandProblem[] {
   const { instances, from, to } = move;
   if (result.outcome === 'failed') return [{ kind: 'failed', message: result.message, hints: [] }];
+  if (result.outcome === 'returned') return [{ kind: 'policy', message: result.message, hints: [RETURNED_HINT] }];
   if (result.outcome === 'refused') {
     const message = `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER: ${formatConnectionCount(result.lost, result.estimated)} not synced to ${to} would be lost`;
     const hint = `retry in a moment, when more connections may be synced, or accept the loss with --allow-loss ${result.lost}`;

@@ -45,6 +45,7 @@ interface MaintainOptions extends WorkOptions {
   readonly onDrainTimeout?: TimeoutAction;
   readonly service?: string[];
   readonly again?: boolean;
+  readonly force?: boolean;
   readonly check?: boolean;
 }
 
@@ -130,6 +131,7 @@ export function maintainCommand(): Command {
       '--again',
       'when resuming an interrupted run, also repeat the maintenance on hosts that were already finished',
     )
+    .option('--force', 'do not test the notify commands of a director that takes a MASTER role over')
     .option('--check', 'only show what would be done')
     .addOption(createYesOption())
     .addHelpText('after', EXAMPLES)
@@ -141,6 +143,7 @@ export function maintainCommand(): Command {
 interface MaintainSettings {
   readonly serial: readonly BatchSize[];
   readonly maxFail: number;
+  readonly force: boolean;
   readonly timeoutMs: number | null;
   readonly drainTimeoutMs: number | null;
   readonly onDrainTimeout: TimeoutAction | null;
@@ -149,6 +152,7 @@ interface MaintainSettings {
 function parseMaintainOptions({
   serial,
   maxFail,
+  force = false,
   timeout,
   drainTimeout,
   onDrainTimeout,
@@ -160,6 +164,7 @@ function parseMaintainOptions({
   return {
     serial: sizes,
     maxFail: Number(maxFail),
+    force,
     timeoutMs: parseDurationOption('timeout', timeout),
     drainTimeoutMs: parseDurationOption('drain-timeout', drainTimeout),
     onDrainTimeout: onDrainTimeout ?? null,

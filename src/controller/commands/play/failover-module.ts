@@ -1,13 +1,11 @@
 /** Implements the playbook module `failover`, which behaves like `lvsctl failover`. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isRead } from '../../../model/status/director-view.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { listParts, selectNextInstances } from '../../cluster/failover/batch-moves.ts';
-import { handOver } from '../../cluster/failover/failover.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
-import { listHandOverAddresses } from '../../cluster/failover/failover-move.ts';
 import { planFailover, requireAllDirectors } from '../../cluster/failover/failover-plan.ts';
 import {
   describeReturnedRole,
@@ -15,6 +13,7 @@ import {
   formatConnectionCount,
   listCaveats,
 } from '../../cluster/failover/hand-over-result.ts';
+import { handOverWithTest } from '../../cluster/failover/tested-hand-over.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
 import type { FailoverTaskOptions } from '../../playbook/definition/cluster-operations.ts';
@@ -24,8 +23,7 @@ import { openCluster } from '../context/load-cluster.ts';
 import { lockDirectors } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 import { describeFailures } from '../context/verification.ts';
-import type { TrafficContext } from './drain-and-health-modules.ts';
-import { createFailedResult } from './drain-and-health-modules.ts';
+import { createFailedResult, type TrafficContext } from './drain-and-health-modules.ts';
 
 /**
  * Moves the MASTER role of VRRP instances away from the director. If the request names an instance, only that instance
@@ -71,7 +69,7 @@ async function handOverAll(
     done.push(...parts);
     if (request.check) break;
     const problem = await withVerification(access, views, move, request.force, () =>
-      handOverRole(context, config, pool, move, request.waitMs),
+      handOverRole(context, config, pool, move, request),
     );
     if (problem !== null) return createFailedResult(problem);
   }
@@ -120,18 +118,19 @@ async function handOverRole(
   config: Config,
   pool: DirectorPool,
   move: FailoverMove,
-  waitMs: number,
+  { waitMs, force }: FailoverTaskOptions,
 ): Promise<string | null> {
-  const result = await handOver({
+  const result = await handOverWithTest({
+    config,
+    force,
     move,
     directors: pool.agents(),
     waitMs,
     doing,
     stopping,
     mayLose: async () => false,
-    ...listHandOverAddresses(config, move),
   });
-  if (result.outcome === 'failed') return result.message;
+  if ('message' in result) return result.message;
   if (result.outcome === 'refused')
     return `failover refused: ${formatConnectionCount(result.lost, result.estimated)} would be lost (NAT)`;
   for (const caveat of listCaveats(move, result)) note(caveat);

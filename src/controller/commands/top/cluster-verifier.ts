@@ -1,8 +1,9 @@
 /** Presents the state findings in the health line of `lvsctl top`. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { showsDeadApplication } from '../../cluster/verify/application-state.ts';
 import { hasCode } from '../../cluster/verify/state-finding.ts';
 import { verifyState } from '../../cluster/verify/state-verification.ts';
 import { servesClients } from '../../cluster/verify/verdict.ts';
@@ -54,6 +55,7 @@ function getSeverity(
   views: readonly DirectorView[],
 ): Problem['severity'] {
   if (finding.severity === 'not-verified') return 'unknown';
+  if (hasCode(finding, 'state.master_command_failed') || showsDeadApplication(finding, views)) return 'failing';
   return finding.severity === 'failure' && affectsClients(config, finding, views) ? 'failing' : 'degraded';
 }
 

@@ -26,7 +26,8 @@ interface TopOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs, 8 overrides.
+Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs, 8 overrides, 9 bgp, 0 vips.
+Without services, top opens on the VIPs with their trackers and notify commands.
 Press ? to list the keys.
 
 Examples:
@@ -79,7 +80,7 @@ async function top(options: TopOptions): Promise<number> {
   const store = new Store(
     {
       cluster: createLiveCluster(config.cluster, names),
-      ui: createUiState(preferences),
+      ui: createUiState(config.services.length === 0 ? { ...preferences, view: 'vips' } : preferences),
       nowMs: now(),
       theme,
       connections: null,

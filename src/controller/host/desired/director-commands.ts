@@ -5,14 +5,18 @@ import type { Config } from '../../../model/config/config.ts';
 import type { Argv } from '../../../model/config/field-schemas.ts';
 import { listNotifyCommands } from '../../../model/config/schema/notify.ts';
 import { pickRunAs, type RunAs } from '../../../model/config/schema/run-as.ts';
+import { formatCommand } from '../../../model/config/shell-command.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
+import { findKeepalivedCall } from '../../../model/keepalived-calls.ts';
 
 /** A tracked script, a script check, or the commands of one `notify` section. */
-export interface DirectorCommand extends RunAs {
+export interface DirectorCommand extends Omit<RunAs, 'env'> {
   /** The words that name the command in a message. */
   readonly name: string;
   readonly files: readonly ExecutedFile[];
+  /** The parts of the command lines that stop or start keepalived. */
+  readonly keepalivedCalls?: readonly string[];
 }
 
 export const PING_GROUP_RANGE = 'net.ipv4.ping_group_range';
@@ -51,7 +55,10 @@ export function hasUnconfinedCommand(director: { readonly commands: readonly Dir
 export function describeCommands(name: string, runAs: RunAs, commands: readonly (Argv | null)[]): DirectorCommand[] {
   const present = commands.filter((command) => command !== null);
   const files = removeDuplicates(present.flatMap((command) => listExecutedFiles(command)));
-  return present.length === 0 ? [] : [{ name, ...pickRunAs(runAs), files }];
+  const { env: _, ...account } = pickRunAs(runAs);
+  const keepalivedCalls = present.flatMap((command) => findKeepalivedCall(formatCommand(command)) ?? []);
+  const described = { name, ...account, files, ...(keepalivedCalls.length > 0 && { keepalivedCalls }) };
+  return present.length === 0 ? [] : [described];
 }
 
 function listServiceCommands({ name, realservers, sorry, quorum, notify }: ServiceConfig): DirectorCommand[] {

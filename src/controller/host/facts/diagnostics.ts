@@ -23,6 +23,8 @@ export interface InterfaceDiagnostics {
 
 export interface HostDiagnostics {
   readonly listening: readonly ListeningSocket[];
+  /** The ip_nonlocal_bind sysctls that are on. */
+  readonly nonlocalBind: readonly string[];
   readonly interfaces: Readonly<Record<string, InterfaceDiagnostics>>;
   /** Current and maximum number of conntrack entries, or null if connection tracking is not loaded. */
   readonly tracked: { readonly count: number; readonly most: number } | null;
@@ -69,6 +71,7 @@ for f in /sys/class/net/*/address; do
   fi
   echo "interface $i $m $t $r $o"
 done
+for n in 4 6; do ! grep -qs 1 /proc/sys/net/ipv$n/ip_nonlocal_bind || echo "nonlocal net.ipv$n.ip_nonlocal_bind"; done
 c=/proc/sys/net/netfilter/nf_conntrack
 # In dash, the read command gets only the first digit of a number in /proc/sys.
 [ ! -r "\${c}_count" ] || echo "tracked $(cat "\${c}_count") $(cat "\${c}_max")"
@@ -85,6 +88,7 @@ for a in ${vips.map((vip) => quote(vip)).join(' ')}; do ip neigh show to "$a" 2>
     const existingFolders = lines.flatMap((line) => /^folder (\S+)$/.exec(line)?.[1] ?? []);
     return {
       listening: listeningSocketsFact.parse(printed),
+      nonlocalBind: lines.flatMap((line) => /^nonlocal (\S+)$/.exec(line)?.[1] ?? []),
       disks,
       unmeasuredFolders: existingFolders.filter((folder) => !disks.some((disk) => disk.folder === folder)),
       interfaces: Object.fromEntries(lines.flatMap(parseInterfaceLine)),

@@ -2,8 +2,7 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
-import type { AgentQuery } from './agent-status.ts';
-import { type AgentFacts, agentFact } from './agent-status.ts';
+import { type AgentFacts, type AgentQuery, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
 import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cluster-shares.ts';
 import { type CommandRequirements, missingRequirementsFact } from './command-requirements.ts';
@@ -19,6 +18,7 @@ import {
   type ConnectionTableFacts,
   parseConnectionTable,
 } from './ipvs-connection-table-size.ts';
+import { keepalivedCallsFact, type ScriptLine } from './keepalived.ts';
 import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
@@ -83,6 +83,8 @@ export interface HostFacts {
   readonly changeable: UnsafePathComponents;
   /** What the commands of the topology need but the host lacks. Absent if the host runs no commands. */
   readonly missingForCommands?: CommandRequirements;
+  /** The commands in the scripts of the topology that stop or start keepalived. Absent if there are none. */
+  readonly keepalivedCalls?: readonly ScriptLine[];
   /** The agent's state and installed releases. null if the host is not a director. */
   readonly agent: AgentFacts | null;
   /** Absent unless the host is a director that announces VIPs, or has done so. */
@@ -117,6 +119,8 @@ export interface HostQuery {
   readonly scriptUser: string;
   /** Files that will be executed as root, each as an absolute path or as a name in the PATH. */
   readonly rootPrograms: readonly string[];
+  /** The paths at which the files of all commands can be. */
+  readonly commandPaths: readonly string[];
   readonly routingDaemon: RoutingDaemonQuery;
   readonly commandRequirements: CommandRequirements | null;
   readonly agent: (AgentQuery & { readonly release: string }) | null;
@@ -153,6 +157,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
     step(firewallSupportFact, { isDirector: agent !== null }),
     ...(query.rootPrograms.length > 0 ? [step(rootProgramsFact, query.rootPrograms)] : []),
     ...(query.commandRequirements ? [step(missingRequirementsFact, query.commandRequirements)] : []),
+    ...(query.commandPaths.length > 0 ? [step(keepalivedCallsFact, query.commandPaths)] : []),
     ...(agent
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
@@ -179,7 +184,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
   const files = parseManagedFiles(texts, paths, marks);
   const records = extractRecords(files, marks);
   const { firewall, natTables } = read(firewallFact);
-  const routingDaemon = read(routingDaemonFact);
+  const [routingDaemon, keepalivedCalls] = [read(routingDaemonFact), read(keepalivedCallsFact)];
   return {
     system: { ...read(systemFact), scriptUser: `\n${texts[PASSWD] ?? ''}`.includes(`\n${scriptUser}:`) },
     modules: read(modulesFact),
@@ -205,6 +210,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     opened: parseFirewallRecords(records),
     changeable: read(rootProgramsFact),
     ...(printed.has(missingRequirementsFact.name) && { missingForCommands: read(missingRequirementsFact) }),
+    ...(keepalivedCalls.length > 0 && { keepalivedCalls }),
     rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     ...(routingDaemon && { routingDaemon }),

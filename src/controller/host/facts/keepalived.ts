@@ -1,5 +1,6 @@
 /** Reads what keepalived on a director was started with, and the files that its configuration names. */
 
+import { findKeepalivedCall } from '../../../model/keepalived-calls.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
@@ -94,5 +95,16 @@ done
     splitNonEmptyLines(printed).flatMap((row) => {
       const [, path, line, text = ''] = /^(\/[^\t]*)\t(\d+):(.*)$/s.exec(row) ?? [];
       return path === undefined ? [] : [{ path, line: Number(line), text }];
+    }),
+};
+
+/** Finds the commands in the given scripts that stop or start keepalived. */
+export const keepalivedCallsFact: Fact<readonly string[], readonly ScriptLine[]> = {
+  name: 'calls of keepalived',
+  script: (paths) => scriptLinesFact.script({ paths, pattern: 'keepalived' }),
+  parse: (printed) =>
+    scriptLinesFact.parse(printed).flatMap((found) => {
+      const text = findKeepalivedCall(found.text);
+      return text === undefined ? [] : { ...found, text };
     }),
 };

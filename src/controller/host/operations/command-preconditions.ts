@@ -11,7 +11,7 @@ type ExecutedFile = DirectorCommand['files'][number];
 /** Returns what must be read from a director for {@link findCommandProblems}. */
 export function buildCommandQuery(
   commands: readonly DirectorCommand[],
-): Pick<HostQuery, 'rootPrograms' | 'commandRequirements'> {
+): Pick<HostQuery, 'rootPrograms' | 'commandPaths' | 'commandRequirements'> {
   // `lvsctl apply` creates the default user together with a group of the same name.
   const listAccounts = (names: readonly (string | undefined)[]): string[] => [
     ...new Set(names.flatMap((name) => (name === undefined || name === 'root' || name === SCRIPT_USER ? [] : [name]))),
@@ -20,6 +20,7 @@ export function buildCommandQuery(
   const required = commands.flatMap(({ files }) => files).filter(({ isRequired }) => isRequired);
   return {
     rootPrograms: listNames(commands.flatMap(({ user, files }) => (user === 'root' ? files : []))),
+    commandPaths: listNames(commands.flatMap(({ files }) => files)).flatMap(listCandidatePaths),
     commandRequirements:
       commands.length === 0
         ? null
@@ -39,7 +40,24 @@ export function findCommandProblems({ name, user, files }: DirectorCommand, fact
 
 /** Finds what the commands lack on the host. This does not stop an apply, because a later playbook may install it. */
 export function listCommandWarnings({ director }: DesiredHost, facts: HostFacts): string[] {
-  return (director?.commands ?? []).flatMap((command) => listMissingRequirements(command, facts));
+  return (director?.commands ?? []).flatMap((command) => [
+    ...listMissingRequirements(command, facts),
+    ...listKeepalivedCalls(command, facts),
+  ]);
+}
+
+function listKeepalivedCalls({ name, files, keepalivedCalls = [] }: DirectorCommand, facts: HostFacts): string[] {
+  const paths = files.flatMap(({ file }) => listCandidatePaths(file));
+  const inFiles = (facts.keepalivedCalls ?? []).filter(({ path }) => paths.includes(path));
+  const calls = [...keepalivedCalls.map((text) => ({ text, path: '', line: 0 })), ...inFiles];
+  return calls.map(({ text, path, line }) => {
+    const call = `${name} runs \`${text}\`${path && ` in ${path}:${line}`}`;
+    if (/ (re)?start\b/.test(text)) return `${call}, which would start a second VRRP daemon. Remove that command.`;
+    const fix = name.startsWith('script ')
+      ? 'Replace that command with `exit 1`, so that the tracker goes down.'
+      : 'Remove that command, and track a script that exits with 1 instead (`track.scripts`).';
+    return `${call}, which moves no VIP, because lvs-agent replaces keepalived. ${fix}`;
+  });
 }
 
 function listMissingRequirements({ name, user, group, files }: DirectorCommand, facts: HostFacts): string[] {

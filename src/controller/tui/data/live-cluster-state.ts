@@ -3,8 +3,7 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { isSilentForPeers } from '../../../model/status/announced-traffic.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
-import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
-import { listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
@@ -208,4 +207,11 @@ export function toDirectorViews({ directors }: LiveCluster, nowMs: number, every
 export function formatConnectionCounts({ active, inactive, persistent }: ConnectionCounts): string {
   const parts = [`${active} active`, `${inactive} inactive`, ...(persistent > 0 ? [`${persistent} persistent`] : [])];
   return `${parts.join(', ')} connections`;
+}
+
+/** Whether the directors have VIPs, but no service. */
+export function hasNoServices({ directors }: LiveCluster): boolean {
+  const states = directors.flatMap(({ state }) => state ?? []);
+  const hasVips = states.some(({ vrrp, bgp }) => vrrp.instances.length > 0 || bgp !== undefined);
+  return hasVips && states.every(({ ipvs, waiting }) => ipvs.services.length === 0 && waiting === undefined);
 }

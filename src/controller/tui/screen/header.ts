@@ -5,7 +5,7 @@ import { getClusterTime, getStaleAge, type LiveDirector } from '../data/live-clu
 import { measureSegments, renderSegments, type Segment } from '../layout/panel.ts';
 import { formatTime } from '../layout/value-format.ts';
 import { getViewContext, type Model } from '../state/screen-model.ts';
-import { getView, VIEWS } from '../views/registry.ts';
+import { getView, getViewKey, VIEWS } from '../views/registry.ts';
 import type { TopView, ViewContext } from '../views/view-interface.ts';
 import { renderHealthLine } from './health-line.ts';
 
@@ -23,7 +23,7 @@ function renderTabs(model: Model, width: number): string {
   const getShortName = (view: TopView): string => view.shortName ?? view.name;
   const build = (getName: (view: TopView) => string): Segment[] =>
     VIEWS.filter((view) => view === active || (view.isListed?.(cluster) ?? true)).map((view) => {
-      const text = `${VIEWS.indexOf(view) + 1} ${getName(view)}`;
+      const text = `${getViewKey(view)} ${getName(view)}`;
       if (view !== active) return { text, tone: 'dim' };
       return { text: theme.hasColor ? text : `[${text}]`, tone: 'head' };
     });

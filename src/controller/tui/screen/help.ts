@@ -2,7 +2,7 @@
 
 import { formatLabelledLines, wrapText } from '../layout/text-width.ts';
 import type { Model } from '../state/screen-model.ts';
-import { getView, VIEWS } from '../views/registry.ts';
+import { getView, getViewKey, VIEWS } from '../views/registry.ts';
 
 const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [
   ['arrows, j k, g G', 'move the selection; go to the first or last row'],
@@ -33,7 +33,7 @@ const OPERATION_KEYS: readonly (readonly [string, string])[] = [
 
 export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {
   const view = getView(ui.place.view);
-  const numbers = VIEWS.map(({ name, description }, index): [string, string] => [`${index + 1} ${name}`, description]);
+  const numbers = VIEWS.map((own): [string, string] => [`${getViewKey(own)} ${own.name}`, own.description]);
   const operationKeys = isReadonly ? [] : OPERATION_KEYS;
   const keys = formatLabelledLines([...NAVIGATION_KEYS, ...operationKeys, ['', ''], ...numbers], width - 2).map(
     (line) => `  ${line}`.trimEnd(),

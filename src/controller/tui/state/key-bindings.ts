@@ -5,7 +5,7 @@
 
 import { cloneCluster } from '../data/live-cluster-state.ts';
 import { connectionsView } from '../views/connections-view.ts';
-import { getView, VIEWS } from '../views/registry.ts';
+import { getView, getViewKey, VIEWS } from '../views/registry.ts';
 import { servicesView } from '../views/services-view.ts';
 import type { RowDetails } from '../views/view-interface.ts';
 import {
@@ -103,7 +103,7 @@ function runPromptCommand(text: string): KeyResult[] {
   const word = text.trim();
   if (word === '') return [];
   if (word === 'q' || word === 'quit') return [{ type: 'quit' }];
-  const found = VIEWS.find(({ name }, index) => name.startsWith(word) || String(index + 1) === word);
+  const found = VIEWS.find((view) => view.name.startsWith(word) || getViewKey(view) === word);
   if (found !== undefined) return [{ type: 'navigate', place: { view: found.name, scope: null } }];
   return [
     { type: 'show-note', note: `unknown view ${word}; available views: ${VIEWS.map(({ name }) => name).join(', ')}` },
@@ -156,7 +156,7 @@ function moveSelection(model: Model, key: Key, pageRows: number): KeyResult[] | 
 }
 
 function switchViewByNumber(key: Key): KeyResult[] {
-  const view = /^[1-9]$/.test(key) ? VIEWS[Number(key) - 1] : undefined;
+  const view = VIEWS.find((own) => getViewKey(own) === key);
   return view === undefined ? [] : [{ type: 'navigate', place: { view: view.name, scope: null } }];
 }
 

@@ -9,6 +9,7 @@ import { ratesView } from './rates-view.ts';
 import { realserversView } from './realservers-view.ts';
 import { servicesView } from './services-view.ts';
 import type { TopView } from './view-interface.ts';
+import { vipsView } from './vips-view.ts';
 import { vrrpView } from './vrrp-view.ts';
 
 /** All views, in the order of the number keys that select them, starting at `1`. */
@@ -22,7 +23,13 @@ export const VIEWS: readonly TopView[] = [
   runsView,
   overridesView,
   bgpView,
+  vipsView,
 ];
+
+/** The tenth view has the key `0`. */
+export function getViewKey(view: TopView): string {
+  return String((VIEWS.indexOf(view) + 1) % 10);
+}
 
 export function getView(name: string): TopView {
   return VIEWS.find((view) => view.name === name) ?? servicesView;

@@ -1,12 +1,10 @@
 /** The HTTP and HTTPS checks. */
 
 import * as z from 'zod/mini';
-import { toNamedSettings } from '../describe/setting.ts';
-import { dictionary, integer, matching } from '../field-schemas.ts';
+import { integer, matching } from '../field-schemas.ts';
 import {
   alternatives,
   mapped,
-  named,
   reportMismatch,
   strictList,
   type ValueParser,
@@ -16,6 +14,7 @@ import { defaulted, optional, required } from '../parser/keys.ts';
 import { hostName } from '../parser/network-values.ts';
 import type { Stored } from '../parser/record.ts';
 import { headerName, line, oneOf, scalar, text } from '../parser/scalars.ts';
+import { textsOrSecrets } from '../parser/secrets-and-commands.ts';
 import { createNodeError } from '../parser/yaml-node-tree.ts';
 import { type CheckProblem, checkRecord, defineCheck } from './check-kind.ts';
 import { tlsKeys } from './tls.ts';
@@ -38,12 +37,6 @@ const statuses: ValueParser<readonly (readonly [number, number])[]> = {
   }),
   schema: z.array(z.tuple([status, status], status, 'a list of two HTTP statuses')),
   describe: (ranges: readonly number[][]) => ranges.map(([low, high]) => (low === high ? low : `${low}-${high}`)),
-};
-
-const headers: ValueParser<Readonly<Record<string, string>>> = {
-  ...mapped(named(headerName, line), Object.fromEntries),
-  schema: dictionary(z.string()),
-  describe: (values: object) => toNamedSettings(Object.entries(values)),
 };
 
 function digest(length: number): ValueParser<string> {
@@ -111,9 +104,9 @@ const httpKeys = {
     'HEAD',
   ).storedAs('method', { schema: z.string() }),
   headers: defaulted(
-    headers,
+    textsOrSecrets(headerName, line),
     '{}',
-    'Additional headers for the HTTP request.',
+    'Additional headers for the HTTP request. A value that is a secret reference is masked in all output. The reference must be the whole value, so the secret must include a prefix such as `Bearer`.',
     'No additional headers are sent by default, because most servers need only Host, User-Agent and Connection. The check always sends these three.',
     '{ x-probe: lvs }',
   ).storedAs('headers'),

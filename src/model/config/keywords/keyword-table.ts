@@ -43,7 +43,7 @@ const RUNS: NumberRule = { range: [1, INT_MAX], supported: [1, 100], fallback: 1
 const PAUSE: NumberRule = { range: [0, Number.MAX_SAFE_INTEGER], supported: [0, 86_400] };
 const THRESHOLD: NumberRule = { range: [0, UINT_MAX], supported: [0, INT_MAX] };
 
-const RUN_AS = { user: 'user script_user', group: null, unconfined: null };
+const RUN_AS = { user: 'user script_user', group: null, unconfined: null, env: null };
 
 export const SCRIPT_KEYWORDS = section(script, 'vrrp_script', {
   run: 'script',
@@ -65,6 +65,8 @@ export const NOTIFY_KEYWORDS = section(notify, '', {
   any: 'notify',
   lower_priority: 'notify_master_rx_lower_pri',
   name: lacking('not exported; keepalived passes the name of the block, so rename the block'),
+  retries: lacking('not exported; keepalived runs a command only once'),
+  confirm: lacking('not exported; keepalived does not confirm the work of a command'),
   ...RUN_AS,
   timeout: null,
 });
@@ -83,12 +85,12 @@ const PROCESS = section(trackedProcess, 'track_process vrrp_track_process', {
   delay: 'terminate_delay',
   fork_delay: 'fork_delay',
   weight: 'weight',
-  ...none('args', 'reverse'),
+  ...none('args', 'reverse', 'on_fail'),
 });
 
 const TRACK = section(track, '', {
-  interfaces: section(trackedInterface, 'track_interface', none('name', 'weight')),
-  scripts: section(trackedScript, 'track_script', none('name', 'weight')),
+  interfaces: section(trackedInterface, 'track_interface', none('name', 'weight', 'on_fail')),
+  scripts: section(trackedScript, 'track_script', none('name', 'weight', 'on_fail')),
   services: lacking('keepalived cannot track services'),
   files: lacking(
     "not exported; keepalived's track_file reads a number from the file instead of testing that it exists",

@@ -1,10 +1,19 @@
 /** Parsers for secrets and commands. */
 
 import * as z from 'zod/mini';
-import { type Argv, argvSchema, literalSecret } from '../field-schemas.ts';
-import type { SecretSource } from '../secret-source.ts';
+import { toNamedSettings } from '../describe/setting.ts';
+import { type Argv, argvSchema, dictionary, literalSecret } from '../field-schemas.ts';
+import type { SecretSource, TextsOrSecrets } from '../secret-source.ts';
 import { toShellCommand } from '../shell-command.ts';
-import { alternatives, reportMismatch, strictList, type ValueParser, withSchema } from './combinators.ts';
+import {
+  alternatives,
+  mapped,
+  named,
+  reportMismatch,
+  strictList,
+  type ValueParser,
+  withSchema,
+} from './combinators.ts';
 import { HAS_REFERENCE, NOT_A_STRING, scalar, textOrNumber } from './scalars.ts';
 import { createNodeError, describeNode, type RawScalar } from './yaml-node-tree.ts';
 
@@ -45,6 +54,23 @@ function findLiteralProblem({ value, source }: RawScalar): string | undefined {
   return /(?<!\$)\$\{/.test(source)
     ? 'mixes a secret reference with other text; a reference such as ${env:NAME} must be the whole value'
     : undefined;
+}
+
+/** Parses a mapping of texts and secret references. Literal text is no secret, so that it is not masked everywhere. */
+export function textsOrSecrets(name: ValueParser<string>, literal: ValueParser<string>): ValueParser<TextsOrSecrets> {
+  const value: ValueParser<string | SecretSource> = {
+    ...literal,
+    expected: `${literal.expected}, or a secret reference such as \${env:NAME}`,
+    parse(raw, findings) {
+      const hasReference = raw.kind === 'scalar' && /(?<!\$)\$\{/.test(raw.source);
+      return (hasReference ? secret : literal).parse(raw, findings);
+    },
+  };
+  return {
+    ...mapped(named(name, value), Object.fromEntries),
+    schema: dictionary(z.union([z.string(), literalSecret(z.string())], 'text or a secret')),
+    describe: (values: object) => toNamedSettings(Object.entries(values)),
+  };
 }
 
 const COMMAND = 'a command: a list of a program and its arguments, or a string that a shell runs';

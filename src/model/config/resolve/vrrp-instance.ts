@@ -7,7 +7,7 @@ import { type Address, type Family, getFamily, parseAddress } from '../../addres
 import { describeNode, type PathStep } from '../parser/yaml-node-tree.ts';
 import type { RawTopology } from '../schema/topology.ts';
 import { instance, virtualMac } from '../schema/vrrp-instance.ts';
-import { track } from '../schema/vrrp-track.ts';
+import { track, trackedInterface } from '../schema/vrrp-track.ts';
 import { suggestName } from '../suggest-name.ts';
 import { getDefaultVirtualInterfaceName } from '../virtual-mac.ts';
 import type { InstanceConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
@@ -173,10 +173,15 @@ function resolveTrack(name: string, raw: RawInstance, rawTopology: RawTopology):
   const all: RawInstance['track'] = Object.fromEntries(lists);
   const getScriptWeight = (script: string): number =>
     rawTopology.scripts.find(([other]) => other === script)?.[1].weight ?? 0;
+  const toTracker = (own: (typeof all.scripts)[number], defaultWeight = 0) => ({
+    name: own.name,
+    weight: own.weight ?? defaultWeight,
+    ...trackedInterface.store(own),
+  });
   return {
-    interfaces: all.interfaces.map(({ name, weight = 0 }) => ({ name, weight })),
-    scripts: all.scripts.map(({ name, weight = getScriptWeight(name) }) => ({ name, weight })),
-    services: all.services.map(({ name, weight = 0 }) => ({ name, weight })),
+    interfaces: all.interfaces.map((own) => toTracker(own)),
+    scripts: all.scripts.map((own) => toTracker(own, getScriptWeight(own.name))),
+    services: all.services.map((own) => toTracker(own)),
     ...track.store(all),
   };
 }

@@ -8,6 +8,7 @@ import { hostAddress, interfaceName } from '../parser/network-values.ts';
 import { asStored, record, type Stored } from '../parser/record.ts';
 import { absolutePath, duration, flag, integer, name, oneOf, onlyFalse, scalar, text } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
+import { watchedProcess } from './vrrp-tracked-process.ts';
 
 const asn = integer(1, 0xffff_fffe, 'an AS number from 1 to 4294967294');
 
@@ -106,6 +107,20 @@ const track = record('tracking settings', {
     'There is no standard path for such a file.',
     '[/run/lvs-hold]',
   ).storedAs('files'),
+  scripts: defaulted(
+    list(withSchema(name, nameSchema)),
+    '[]',
+    'The scripts to track, by their names in the top-level `scripts` section. A director withdraws the VIPs while one is down. The last director follows `on_quorum_loss`.',
+    'By default the announcement tracks no scripts, even if the top-level `scripts` section defines some.',
+    '[dns]',
+  ).storedIfSet('scripts'),
+  processes: defaulted(
+    list(watchedProcess),
+    '[]',
+    'The processes to track. They act like `scripts`. By default, a tracker is down while no process of that name runs.',
+    'By default the announcement tracks no processes, because IPVS forwards packets without one.',
+    '[unbound]',
+  ).storedIfSet('processes'),
 });
 
 export const announcement = record('an announcement', {
@@ -143,7 +158,7 @@ export const announcement = record('an announcement', {
   on_quorum_loss: defaulted(
     oneOf('keep', 'withdraw'),
     'keep',
-    'What the directors do when a service on these VIPs has lost its quorum or is in fail-open. Use `withdraw` for anycast.',
+    'What the directors do when a service on these VIPs has lost its quorum or is in fail-open, or when a tracked script or process is down, and no director is better. Use `withdraw` for anycast.',
     'A withdrawal by all directors helps only if another site announces the same VIPs.',
     'withdraw',
   ).storedAs('onQuorumLoss'),

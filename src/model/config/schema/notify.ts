@@ -1,11 +1,11 @@
 /** Schema of `notify` and `alert` for VRRP instances and sync groups. */
 
 import * as z from 'zod/mini';
-import { type Argv, type Infer, nameSchema, timeoutSchema } from '../field-schemas.ts';
+import { type Argv, type Infer, intervalSchema, nameSchema, timeoutSchema } from '../field-schemas.ts';
 import { reportMismatch, withSchema } from '../parser/combinators.ts';
-import { defaulted, optional } from '../parser/keys.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
 import { asStored, record, type Stored, withLogic } from '../parser/record.ts';
-import { duration, flag, text } from '../parser/scalars.ts';
+import { duration, flag, integer, text } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { buildKeywordSchema, readKeyword } from '../parser/spellings.ts';
 import { type RunAs, runAsFields } from './run-as.ts';
@@ -53,6 +53,21 @@ function storeTimeout({ timeout }: { readonly timeout: number | 'none' }): Store
 /** The settings that all commands of one `notify` section share. */
 export type NotifyOptions = RunAs & Stored<typeof timeoutShape>;
 
+export const confirm = record('{ run, interval }', {
+  run: required(
+    argv,
+    'The command that tells whether the work of the `master` command is still in place. Exit code 0 means yes, 1 means no, and every other result means unknown.',
+    '[/usr/local/bin/has-address]',
+  ).storedAs('run'),
+  interval: defaulted(
+    duration({ min: '1s', max: '1d' }),
+    '60s',
+    'The time between two runs. The command runs more often just after the `master` command.',
+    'One request per minute stays far below the rate limits of the usual providers.',
+    '20s',
+  ).storedAs('intervalMs', { schema: intervalSchema }),
+});
+
 const notifyKeys = record('commands to run on state transitions', {
   master: command('when the instance or sync group becomes MASTER', 'up').storedAs('master'),
   backup: command('when the instance or sync group becomes BACKUP', 'down').storedAs('backup'),
@@ -75,6 +90,19 @@ const notifyKeys = record('commands to run on state transitions', {
     'The name that the `any` command gets as its second argument.',
     'VI_1',
   ).storedIfSet('name'),
+  retries: defaulted(
+    integer(0, 100),
+    '0',
+    'How often a failed `master` command runs again, as long as the director is MASTER. The pause starts at 1s and doubles, up to 60s. This also applies to the `any` command for the state MASTER.',
+    'By default a command runs once, because it may not be safe to repeat.',
+    '5',
+  ).storedIfSet('retries'),
+  confirm: optional(
+    asStored(confirm),
+    'no confirmation',
+    'A command that the MASTER runs regularly, for example to ask a provider whether the address is still here. The answer no runs the `master` command again. An unknown answer is only an alarm.',
+    '{ run: [/usr/local/bin/has-address] }',
+  ).storedIfSet('confirm'),
   ...runAsFields,
   timeout,
 });
@@ -82,8 +110,9 @@ const notifyKeys = record('commands to run on state transitions', {
 export const notify = asStored(withLogic(notifyKeys, timeoutShape, storeTimeout));
 export type NotifyConfig = Infer<typeof notify.schema>;
 
-export function listNotifyCommands({ master, backup, fault, stop, any, lowerPriority }: NotifyConfig): Argv[] {
-  return [master, backup, fault, stop, any, lowerPriority].filter((run) => run != null);
+export function listNotifyCommands(notify: NotifyConfig): Argv[] {
+  const { master, backup, fault, stop, any, lowerPriority, confirm } = notify;
+  return [master, backup, fault, stop, any, lowerPriority, confirm?.run].filter((run) => run != null);
 }
 
 export const notifyField = defaulted(
@@ -104,7 +133,7 @@ const realserverCommand = (state: string) =>
     `[/usr/local/bin/rs, ${state}]`,
   );
 
-const realserverKeys = record('{ up, down, user, group, unconfined, timeout }', {
+const realserverKeys = record('{ up, down, user, group, unconfined, env, timeout }', {
   up: realserverCommand('up').storedAs('up'),
   down: realserverCommand('down').storedAs('down'),
   ...runAsFields,
@@ -116,7 +145,7 @@ export const realserverNotify = asStored(withLogic(realserverKeys, timeoutShape,
 export const alertField = defaulted(
   flag,
   'true',
-  'Whether the agent sends an alert when the VRRP state changes. Alerts are sent only if the top-level `alerts` section is set.',
+  'Whether the agent sends an alert when the VRRP state changes, when a command for the state MASTER fails, or when a tracker with `on_fail: hand_over` goes down. Alerts are sent only if the top-level `alerts` section is set.',
   'VRRP state changes are sent by default, because an operator who configures alerts normally wants to know about failovers.',
   'false',
 )

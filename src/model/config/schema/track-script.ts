@@ -1,4 +1,4 @@
-/** Schema of the topology section `scripts`, which defines the scripts that VRRP instances can track. */
+/** Schema of the topology section `scripts`, which defines the scripts that VRRP instances and announcements can track. */
 
 import { intervalSchema, integer as storedInteger, timeoutSchema, unchecked } from '../field-schemas.ts';
 import { withSchema } from '../parser/combinators.ts';
@@ -14,6 +14,15 @@ import { runAsFields } from './run-as.ts';
  * to any value from 1 to 254.
  */
 export const trackerWeight = withSchema(integer(-253, 253), storedInteger(-254, 254));
+
+export const onFailField = defaulted(
+  oneOf('fault', 'hand_over'),
+  'fault',
+  'What happens while a tracker with weight 0 is down. With `fault`, the instance goes to FAULT, even on the last director. With `hand_over`, the MASTER role moves to a director whose trackers are up, and stays if there is none. This needs no preemption.',
+  'The default is `fault`, because for a database no owner of the VIP is better than the wrong one.',
+  'hand_over',
+).storedIfSet('onFail');
+
 const runs = withSchema(integer(1, 100), storedInteger(1, 1_000));
 
 const keys = {

@@ -7,13 +7,13 @@ import { interfaceName } from '../parser/network-values.ts';
 import { asStored, record, withShortForm } from '../parser/record.ts';
 import { absolutePath, name } from '../parser/scalars.ts';
 import { createNodeError, describeNode } from '../parser/yaml-node-tree.ts';
-import { trackerWeight } from './track-script.ts';
+import { onFailField, trackerWeight } from './track-script.ts';
 import { trackedProcess } from './vrrp-tracked-process.ts';
 
 const tracked = (what: string, item: typeof interfaceName) =>
   withShortForm(
-    `${what}, or { name, weight }`,
-    record('{ name, weight }', {
+    `${what}, or { name, weight, on_fail }`,
+    record('{ name, weight, on_fail }', {
       name: required(
         item,
         'The name of the interface, script or service to track. If the instance is in a sync group, the `weight` of this entry applies to all instances in the group.',
@@ -25,6 +25,7 @@ const tracked = (what: string, item: typeof interfaceName) =>
         "How the tracked interface, script or service affects the VRRP instance. If the weight is 0, the instance goes to FAULT while the tracked object is down. A positive weight raises the instance's priority while the object is up. A negative weight lowers the priority while the object is down.",
         '-30',
       ),
+      on_fail: onFailField,
     }),
   );
 
@@ -47,7 +48,7 @@ export const trackedScript: typeof scriptName = {
   },
 };
 
-const trackedFile = record('{ path, weight }', {
+export const trackedFile = record('{ path, weight, on_fail }', {
   path: required(
     absolutePath,
     'The path of the file to track. While the file exists, it counts as a failure (the tracker is down). The content of the file is ignored.',
@@ -60,6 +61,7 @@ const trackedFile = record('{ path, weight }', {
     'The default weight 0 puts the instance into FAULT, because an operator usually creates a tracked file to take the director out of service.',
     '-60',
   ).storedAs('weight'),
+  on_fail: onFailField,
 });
 
 export const track = record('tracking settings', {
@@ -85,7 +87,7 @@ export const track = record('tracking settings', {
     '[{ name: http, weight: -50 }]',
   ),
   files: defaulted(
-    list(asStored(withShortForm('an absolute path, or { path, weight }', trackedFile))),
+    list(asStored(withShortForm('an absolute path, or { path, weight, on_fail }', trackedFile))),
     '[]',
     'The files to track. Creating a tracked file lowers the priority of the director or puts the instance into FAULT.',
     'By default the instance tracks no files, because there is no standard path for such a file.',

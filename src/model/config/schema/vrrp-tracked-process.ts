@@ -1,12 +1,12 @@
-/** Schema of a process tracker (`vrrp.*.track.processes`). */
+/** Schema of a process tracker (`track.processes` of a VRRP instance or an announcement). */
 
 import * as z from 'zod/mini';
 import { durationSchema, type Infer, integer as storedInteger } from '../field-schemas.ts';
 import { list, reportMismatch, withSchema } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
-import { asStored, record, withLogic, withShortForm } from '../parser/record.ts';
+import { asStored, type ParsedRecord, record, type Stored, withLogic, withShortForm } from '../parser/record.ts';
 import { duration, flag, integer, oneOf, text, textOrNumber } from '../parser/scalars.ts';
-import { trackerWeight } from './track-script.ts';
+import { onFailField, trackerWeight } from './track-script.ts';
 
 const words = list(withSchema(textOrNumber, z.string()));
 
@@ -22,7 +22,7 @@ const argumentList: typeof words = {
 const processName = text('the name of a process', /^[^\n]+$/);
 const delay = duration({ min: '0s', max: '1h' });
 
-const fields = record('a process with its settings', {
+const keys = {
   name: required(
     processName,
     'The name of the process, as `ps -e` shows it. With `full_command` or `args`, it is the first word of the command line, as `ps -ef` shows it.',
@@ -73,13 +73,6 @@ const fields = record('a process with its settings', {
     'How long the tracker keeps its state after processes have started.',
     '10s',
   ),
-  weight: defaulted(
-    trackerWeight,
-    '0',
-    'How the tracked process affects the VRRP instance. If the weight is 0, the instance goes to FAULT while the tracker is down. A positive weight raises the priority while the tracker is up. A negative weight lowers the priority while the tracker is down.',
-    'The default weight 0 puts the instance into FAULT, because a director without the process should give up the VIPs regardless of its priority.',
-    '-30',
-  ).storedAs('weight'),
   reverse: defaulted(
     flag,
     'false',
@@ -87,17 +80,41 @@ const fields = record('a process with its settings', {
     'The state is not inverted by default, because a tracked process is normally one that must run.',
     'false',
   ).storedAs('reverse'),
+};
+
+const EXPECTED = 'a process with its settings';
+const SHORT_FORM = 'the name of a process, or { name, … }';
+const computedShape = {
+  fullCommand: z.optional(z.literal(true)),
+  quorum: storedInteger(0, 65_535),
+  forkDelayMs: durationSchema,
+};
+
+function compute(raw: ParsedRecord<typeof keys>): Stored<typeof computedShape> {
+  return {
+    ...((raw.full_command || raw.args !== undefined) && { fullCommand: true as const }),
+    quorum: raw.quorum ?? (raw.quorum_max === 0 ? 0 : 1),
+    forkDelayMs: raw.fork_delay ?? raw.delay,
+  };
+}
+
+/** The tracker of an announcement, which has no priority to change. */
+export const watchedProcess = asStored(
+  withLogic(withShortForm(SHORT_FORM, record(EXPECTED, keys)), computedShape, compute),
+);
+export type TrackedProcessConfig = Infer<typeof watchedProcess.schema>;
+
+const vrrpKeys = record(EXPECTED, {
+  ...keys,
+  weight: defaulted(
+    trackerWeight,
+    '0',
+    'How the tracked process affects the VRRP instance. If the weight is 0, the instance goes to FAULT while the tracker is down. A positive weight raises the priority while the tracker is up. A negative weight lowers the priority while the tracker is down.',
+    'The default weight 0 puts the instance into FAULT, because a director without the process should give up the VIPs regardless of its priority.',
+    '-30',
+  ).storedAs('weight'),
+  on_fail: onFailField,
 });
 
-export const trackedProcess = asStored(
-  withLogic(
-    withShortForm('the name of a process, or { name, … }', fields),
-    { fullCommand: z.optional(z.literal(true)), quorum: storedInteger(0, 65_535), forkDelayMs: durationSchema },
-    (raw) => ({
-      ...((raw.full_command || raw.args !== undefined) && { fullCommand: true as const }),
-      quorum: raw.quorum ?? (raw.quorum_max === 0 ? 0 : 1),
-      forkDelayMs: raw.fork_delay ?? raw.delay,
-    }),
-  ),
-);
-export type TrackedProcessConfig = Infer<typeof trackedProcess.schema>;
+export const trackedProcess = asStored(withLogic(withShortForm(SHORT_FORM, vrrpKeys), computedShape, compute));
+export type VrrpProcessConfig = Infer<typeof trackedProcess.schema>;

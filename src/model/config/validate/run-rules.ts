@@ -6,6 +6,7 @@ import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
 import { ANNOUNCED_SERVICE_RULES } from './announced-service-rules.ts';
+import { APPLICATION_RULES } from './application-rules.ts';
 import { BGP_RULES } from './bgp-rules.ts';
 import { CONNECTION_SYNC_RULES } from './connection-sync-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
@@ -33,6 +34,7 @@ const RULES: readonly Rule[] = [
   ...VIRTUAL_MAC_RULES,
   ...TRACKER_RULES,
   ...TRACKER_WEIGHT_RULES,
+  ...APPLICATION_RULES,
   ...SYNC_GROUP_RULES,
   ...LISTENER_RULES,
   ...FAMILY_RULES,

@@ -1,8 +1,9 @@
 /** Validation rules for sync groups, whose members must be able to fail over together. */
+
 import type { Config } from '../config.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
 import type { Rule, RuleContext } from './rule.ts';
-import { listTrackers } from './tracker-rules.ts';
+import { listTrackers, type Tracker } from './tracker-rules.ts';
 
 /**
  * Checks that the members of each sync group list the same directors and prefer the same director. This is required
@@ -67,9 +68,10 @@ function checkMemberPreemption(group: string, members: readonly InstanceConfig[]
  * whole group.
  */
 function checkMemberWeights(members: readonly InstanceConfig[], context: RuleContext): void {
-  const seen = new Map<string, { readonly weight: number; readonly instance: string }>();
+  const seen = new Map<string, Tracker & { readonly instance: string }>();
   for (const instance of members) {
-    for (const { label, weight, steps } of listTrackers(instance, context)) {
+    for (const tracker of listTrackers(instance, context)) {
+      const { label, weight, handsOver, steps } = tracker;
       const before = seen.get(label);
       if (before !== undefined && before.weight !== weight && before.instance !== instance.name) {
         const message = `${label} has weight ${weight} here but ${before.weight} in instance ${before.instance} of the same sync group`;
@@ -77,7 +79,15 @@ function checkMemberWeights(members: readonly InstanceConfig[], context: RuleCon
           expected: 'the same weight in all instances of the sync group, because the weight applies to the whole group',
         });
       }
-      seen.set(label, before ?? { weight, instance: instance.name });
+      if (before !== undefined && before.handsOver !== handsOver && before.instance !== instance.name)
+        context.report(
+          steps,
+          `${label} has another \`on_fail\` in instance ${before.instance} of the same sync group`,
+          {
+            expected: 'the same `on_fail` in all instances of the sync group, because they move together',
+          },
+        );
+      seen.set(label, before ?? { ...tracker, instance: instance.name });
     }
   }
 }

@@ -14,6 +14,7 @@ export interface Tracker {
   readonly kind: 'interfaces' | 'scripts' | 'services' | 'files' | 'processes';
   readonly name: string;
   readonly weight: number;
+  readonly handsOver: boolean;
   /** A label for messages, such as `script nginx`. */
   readonly label: string;
   /** The verb that messages use when the tracker goes down, such as `fails`. */
@@ -32,11 +33,12 @@ const SINGULAR = {
 
 export function listTrackers({ name: instance, track }: InstanceConfig, context: RuleContext): Tracker[] {
   const { scripts } = context.config;
-  const toTrackers = (kind: Tracker['kind'], items: readonly { readonly name: string; readonly weight: number }[]) =>
-    items.map(({ name, weight }, index) => ({
+  const toTrackers = (kind: Tracker['kind'], items: InstanceConfig['track']['scripts']) =>
+    items.map(({ name, weight, onFail }, index) => ({
       kind,
       name,
       weight,
+      handsOver: onFail === 'hand_over',
       label: `${SINGULAR[kind]} ${name}`,
       failureVerb: describeFailure(kind, scripts.find((script) => script.name === name)?.reverse ?? false),
       steps: locateTracker(instance, kind, index, context),
@@ -45,7 +47,7 @@ export function listTrackers({ name: instance, track }: InstanceConfig, context:
     ...toTrackers('interfaces', track.interfaces),
     ...toTrackers('scripts', track.scripts),
     ...toTrackers('services', track.services),
-    ...toTrackers('files', track.files.map(({ path, weight }) => ({ name: path, weight }))), // biome-ignore format: one a line
+    ...toTrackers('files', track.files.map((file) => ({ ...file, name: file.path }))), // biome-ignore format: one a line
     ...toTrackers(
       'processes',
       (track.processes ?? []).map((process) => ({ ...process, name: formatProcessTracker(process) })),
@@ -68,7 +70,7 @@ function locateTracker(
 }
 
 /** Every member has the trackers of its sync group. Their problems are reported only for the first member. */
-function reportOnce(check: Rule['check']): Rule['check'] {
+export function reportOnce(check: Rule['check']): Rule['check'] {
   return (context) => {
     const reported = new Set<string>();
     const report: RuleContext['report'] = (steps, message, hint) => {
@@ -81,12 +83,17 @@ function reportOnce(check: Rule['check']): Rule['check'] {
 }
 
 function checkProcesses(context: RuleContext): void {
+  const check = (process: TrackedProcessConfig, steps: readonly PathStep[]): void => {
+    for (const [message, expected] of listProcessProblems(process)) context.report(steps, message, { expected });
+  };
   for (const { name, track } of context.config.instances) {
     for (const [index, process] of (track.processes ?? []).entries()) {
-      const steps = locateTracker(name, 'processes', index, context);
-      for (const [message, expected] of listProcessProblems(process)) context.report(steps, message, { expected });
+      check(process, locateTracker(name, 'processes', index, context));
     }
   }
+  for (const { name, track } of context.config.bgp?.announcements ?? [])
+    for (const [index, process] of (track.processes ?? []).entries())
+      check(process, ['bgp', 'announce', name, 'track', 'processes', index]);
 }
 
 function listProcessProblems(process: TrackedProcessConfig): (readonly [message: string, expected: string])[] {
@@ -143,10 +150,7 @@ function checkTrackers(context: RuleContext): void {
       const [preferred] = instance.speakers;
       const reason = explainAlwaysDown(tracker, config);
       if (reason !== undefined) {
-        const outcome =
-          tracker.weight === 0
-            ? 'permanently in FAULT'
-            : describeLoweredPriority(tracker.weight, preferred?.priority ?? 0);
+        const outcome = describeOutcome(tracker, preferred?.priority ?? 0);
         report(
           tracker.steps,
           `${tracker.label} is always down: ${reason}; ${preferred?.director ?? 'every director'} is ${outcome}`,
@@ -158,7 +162,8 @@ function checkTrackers(context: RuleContext): void {
   }
 }
 
-function describeLoweredPriority(weight: number, priority: number): string {
+function describeOutcome({ weight, handsOver }: Tracker, priority: number): string {
+  if (weight === 0) return handsOver ? 'never healthy' : 'permanently in FAULT';
   if (weight > 0) return `always at priority ${priority} and never reaches ${priority} + ${weight}`;
   return `always at priority ${priority} − ${-weight} = ${Math.max(1, priority + weight)}`;
 }
@@ -223,7 +228,7 @@ function checkTrackedVrrpInterfaces(context: RuleContext): void {
 }
 
 /** Whether every director runs the instance on this interface, and tracks it for that reason. */
-function runsOnInterface({ speakers, dontTrackPrimary }: InstanceConfig, name: string): boolean {
+export function runsOnInterface({ speakers, dontTrackPrimary }: InstanceConfig, name: string): boolean {
   return !dontTrackPrimary && speakers.length > 0 && speakers.every((speaker) => speaker.interface === name);
 }
 
@@ -234,8 +239,8 @@ function runsOnInterface({ speakers, dontTrackPrimary }: InstanceConfig, name: s
 function warnAboutClusterWideFault(context: RuleContext): void {
   const { config, report } = context;
   for (const instance of config.instances) {
-    for (const { kind, weight, label, steps } of listTrackers(instance, context)) {
-      if (kind !== 'services' || weight !== 0) continue;
+    for (const { kind, weight, handsOver, label, steps } of listTrackers(instance, context)) {
+      if (kind !== 'services' || weight !== 0 || handsOver) continue;
       const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ') || 'the MASTER role'}`;
       const hint =
         'a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER';

@@ -195,7 +195,7 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
     }
     if (preempt) return [];
     const message = `${formatter.formatFailure([...combination, tracker])}, which is below ${formatter.challenger}, but there is no failover because \`preempt\` is false`;
-    return [{ tracker, message, expected: `preempt: true, or weight ${FAULT_INSTEAD}` }];
+    return [{ tracker, message, expected: `preempt: true, or weight 0 with \`on_fail: hand_over\`` }];
   });
 }
 

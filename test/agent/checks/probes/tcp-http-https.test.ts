@@ -119,6 +119,15 @@ describe('http', () => {
     expect(await runProbe(buildCheck({ kind: 'http', ...want }), port)).toMatchObject({ ok: true });
   });
 
+  it('sends a secret header, and masks it in an answer that repeats it', async () => {
+    const port = await servers.serve((socket) =>
+      socket.once('data', (request) => socket.end(`HTTP/1.1 401 ${/Bearer (\S+)/.exec(request)?.[1]} is old\r\n\r\n`)),
+    );
+    const headers = { Authorization: { source: 'literal', value: 'Bearer t0ps3cret' } };
+    const { error } = await runProbe(buildCheck({ kind: 'http', headers }), port);
+    expect(error).toMatch(/answered 401 \*\*\* is old, expected/);
+  });
+
   it.each<[string, (socket: Socket) => void, RegExp, Partial<Extract<CheckConfig, { kind: 'http' }>>?]>([
     [
       '502',

@@ -36,6 +36,8 @@ export class FakeMaintenanceCluster {
   /** The failures that the verification finds, by host. The key `cluster` is for the verification at the end. */
   readonly faults = new Map<string, string>();
   master = 'lb1';
+  /** The directors on which a tracked script with a weight is down. */
+  readonly withoutProxy = new Set<string>();
   /** The resyncs that lb2 reports once it is MASTER. */
   successorResyncs: AgentState['resync'] = undefined;
   /** The resyncs that a BACKUP reports. */
@@ -157,6 +159,10 @@ export class FakeMaintenanceCluster {
         latencyMs: 1,
       };
     });
+    const isDown = this.withoutProxy.has(director);
+    const trackers = [
+      { kind: 'script', name: 'proxy', weight: -20, state: isDown ? 'down' : 'up', isDown, error: null },
+    ];
     return buildDrainState(
       director,
       { http: table },
@@ -164,7 +170,7 @@ export class FakeMaintenanceCluster {
         at: START + this.nowMs,
         vrrp: {
           ...agentState().vrrp,
-          instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null })],
+          instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null, trackers })],
         },
         checks,
         resync: director === 'lb2' && state === 'MASTER' ? this.successorResyncs : this.backupResyncs,

@@ -302,3 +302,29 @@ describe('the verification', () => {
     expect([findOwnFailures(findings, 'lb1'), findOwnFailures(findings, 'lb2')]).toEqual([[], [findings[2]]]);
   });
 });
+
+describe('the trackers of a director that returns', () => {
+  it('must be up before the next director starts', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = (host) => cluster.withoutProxy.add(host);
+    const { hosts, notBegun } = await cluster.maintain(['lb1', 'lb2']);
+    expect([hosts[0].failure.message, notBegun]).toEqual([expect.stringContaining('script proxy is down'), ['lb1']]);
+  });
+
+  it('may need some time', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.onWork = (host) => cluster.withoutProxy.add(host);
+    cluster.onPause = () => cluster.nowMs > 60_000 && cluster.withoutProxy.clear();
+    const { hosts } = await cluster.maintain(['lb2']);
+    expect([hosts[0].outcome, cluster.nowMs > 60_000]).toEqual(['done', true]);
+  });
+
+  it('only cause a warning if they follow the role', async () => {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.withoutProxy.add('lb2');
+    cluster.onWork = (host) => host === 'lb1' && cluster.withoutProxy.delete('lb2') && cluster.withoutProxy.add('lb1');
+    const { hosts } = await cluster.maintain(['lb1', 'lb2']);
+    expect(hosts.map(({ outcome }) => outcome)).toEqual(['done', 'done']);
+    expect(cluster.log.filter((line) => /^warning: lb.: script proxy is down/.test(line))).toHaveLength(2);
+  });
+});

@@ -19,8 +19,8 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { x: { run: [/bin/true], weight: -6 }, y: { run: [/bin/true], reverse: false, weight: 6 } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [x, y] } } }
-#! 4:82: warning: vrrp.one.track.scripts[0].weight: when script y fails and script x fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
-#! 4:85: warning: vrrp.one.track.scripts[1].weight: when script x fails and script y fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
+#! 4:82: warning: vrrp.one.track.scripts[0].weight: when script y fails and script x fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 with `on_fail: hand_over`)
+#! 4:85: warning: vrrp.one.track.scripts[1].weight: when script x fails and script y fails on lb1, its priority is 116 − 6 − 6 = 104, which is below lb2's priority of 106, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 with `on_fail: hand_over`)
 --- # a positive weight that gives both healthy directors the maximum priority
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

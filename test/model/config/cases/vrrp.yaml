@@ -101,7 +101,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { nginx: { run: [/bin/true] } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [{ name: nginx, weight: -20 }] } } }
-#! 4:105: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 (a failure then puts the instance into FAULT))
+#! 4:105: warning: vrrp.one.track.scripts[0].weight: when script nginx fails on lb1, its priority is 110 − 20 = 90, which is below lb2's priority of 100, but there is no failover because `preempt` is false (expected preempt: true, or weight 0 with `on_fail: hand_over`)
 --- # weights on an address owner and on a single director
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

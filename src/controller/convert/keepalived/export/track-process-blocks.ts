@@ -1,6 +1,6 @@
 /** Exports the process trackers of an instance as `vrrp_track_process` blocks. */
 
-import type { TrackedProcessConfig } from '../../../../model/config/schema/vrrp-tracked-process.ts';
+import type { VrrpProcessConfig } from '../../../../model/config/schema/vrrp-tracked-process.ts';
 import type { InstanceConfig } from '../../../../model/config/vrrp-instance.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, isQuotable, quoteWord } from './conf-syntax.ts';
@@ -22,7 +22,7 @@ export function buildProcessBlocks(
 }
 
 function formatProcessLine(
-  { name, args = [], quorum, quorumMax }: TrackedProcessConfig,
+  { name, args = [], quorum, quorumMax }: VrrpProcessConfig,
   path: string,
   unsupported: UnsupportedSettings,
 ): string[] {
@@ -40,7 +40,7 @@ function formatProcessLine(
 
 const PARAM_MATCHES = { leading: 'param_match partial', prefix: 'param_match initial' } as const;
 
-function buildSettingLines(process: TrackedProcessConfig): readonly ConfNode[] {
+function buildSettingLines(process: VrrpProcessConfig): readonly ConfNode[] {
   const { fullCommand, args, argsMatch, quorum, quorumMax, delayMs, forkDelayMs, weight, reverse } = process;
   return [
     ...includeIf(fullCommand === true && args === undefined, 'full_command'),

@@ -65,7 +65,8 @@ export class UnsupportedSettings {
   }
 
   /** Returns `USER [GROUP]`. An import of the result sets `unconfined` for root only. */
-  formatOwner({ user, group, unconfined }: RunAs, path: string): string {
+  formatOwner({ user, group, unconfined, env }: RunAs, path: string): string {
+    this.addIf(env !== undefined, path, '`env` is not exported; set the variables in the script');
     const key = unconfined ? '`unconfined` is not exported' : 'the sandbox is not exported';
     this.addIf(
       (user === 'root') !== Boolean(unconfined),

@@ -17,6 +17,7 @@ import type {
   TrackScriptConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
+import { hasHandOverTracker } from '../../../../model/config/vrrp-tracked-objects.ts';
 import { formatRoute } from '../../../../model/route.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
@@ -244,4 +245,9 @@ function reportInstanceSettings(instance: InstanceConfig, write: KeyWriter, unsu
     'keepalived uses the same packet count for both rounds of gratuitous ARP, so `garp.count` is also used for the second round',
   );
   write('track');
+  unsupported.addIf(
+    hasHandOverTracker(instance),
+    `${path}.track`,
+    'keepalived has no `on_fail: hand_over`; a tracker that is down causes FAULT, even on the last director',
+  );
 }

@@ -2,6 +2,7 @@
  * Finds commands that stop or start keepalived. Such a command is a common way to force a failover. After a migration,
  * stopping keepalived moves no VIP, and starting it would run two VRRP daemons.
  */
+import { findKeepalivedCall } from '../../../../model/keepalived-calls.ts';
 import type { ScriptLine } from '../../../host/facts/keepalived.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -20,16 +21,6 @@ export function listCommandPaths(statements: readonly Statement[]): string[] {
   return [...new Set(listCommands(statements).flatMap(({ text }) => text.match(/(?<=[\s"'])\/[^\s"'\\;&|]+/g) ?? []))];
 }
 
-const ACTION = '(?:stop|start|restart|kill)';
-const CONTROLS_KEEPALIVED = new RegExp(
-  [
-    String.raw`systemctl(?: +-\S+)* +${ACTION}(?: +[\w.@-]+)*? +keepalived\b`,
-    String.raw`(?:service +|init\.d/)keepalived +${ACTION}\b`,
-    // Signal 0 only tests whether the process exists.
-    String.raw`\b(?:killall|pkill|kill) (?! *-0 )[^;&]*?\bkeepalived\b(?!/\w+\.(?!pid))`,
-  ].join('|'),
-);
-
 const REASON =
   'lvs-agent replaces keepalived, so this no longer causes a failover; track a script that fails instead (`track.scripts`)';
 
@@ -45,7 +36,7 @@ export function reportKeepalivedControl(
     ...scriptLines.map(({ path, line, text }) => ({ at: { file: `${director}:${path}`, line }, text })),
   ];
   for (const { at, text } of lines) {
-    const [command] = CONTROLS_KEEPALIVED.exec(text.replace(/(^|\s)#.*/s, '')) ?? [];
+    const command = findKeepalivedCall(text);
     if (command !== undefined) notes.add('lost', at, command, REASON, 'controls-keepalived');
   }
 }
@@ -56,6 +47,6 @@ export function reportUnreadScripts(statements: readonly Statement[], notes: Imp
     /\.(sh|py|pl)\b|\/(etc|opt|local|root|home)\//.test(text),
   );
   const reason =
-    'if a script stops keepalived, it no longer causes a failover; `import --from` checks the scripts for that';
+    'if a script stops keepalived, it no longer causes a failover; `lvsctl plan` reads the scripts on the directors and names such a line';
   if (first !== undefined) notes.add('decide', first.at, 'scripts on the director', reason);
 }
