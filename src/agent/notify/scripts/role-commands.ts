@@ -146,7 +146,7 @@ export class RoleCommands {
     else this.#advance(watch);
   }
 
-  /** A repair that has failed has taken the address from nobody, so it does not count towards the limit. */
+  /** A failed repair does not count towards the limit, because it has not moved the address. */
   #endRepair(watch: Watch): void {
     const nowMs = this.#options.clock.now();
     watch.isRepairing = false;
