@@ -95,8 +95,14 @@ export function getMacAddress(host: Host, network: Network): string {
  * Returns the memory size of a lab VM in MiB. Directors get more memory, because they run the agent (a supervisor
  * process and a VRRP process). The host computer allocates only the pages that the VM actually uses.
  */
-export function getMemoryMib(machine: Machine, directorMemoryMib = 384): number {
-  return isDirector(machine) ? directorMemoryMib : 256;
+export function getMemoryMib(machine: Machine, { directorMemoryMib = 384, hasDatabases }: MemorySettings): number {
+  if (isDirector(machine)) return directorMemoryMib;
+  return hasDatabases ? 512 : 256;
+}
+
+interface MemorySettings {
+  readonly directorMemoryMib?: number;
+  readonly hasDatabases?: true;
 }
 
 export function isDirector(machine: Machine): boolean {

@@ -42,6 +42,16 @@ systemctl --quiet mask ${UML_MASKED_UNITS.join(' ')}
   };
 }
 
+/** The databases have their own image, because they would make every build slower. Their units do not start at boot. */
+export function addDatabases(recipe: ImageRecipe): ImageRecipe {
+  return {
+    ...recipe,
+    packages: [...recipe.packages, 'redis-server', 'postgresql', 'patroni', 'python3-etcd', 'etcd-server'],
+    earlyFiles: { ...recipe.earlyFiles, '/etc/postgresql-common/createcluster.conf': 'create_main_cluster = false\n' },
+    customize: `${recipe.customize}systemctl --quiet disable redis-server postgresql patroni etcd\n`,
+  };
+}
+
 const LABELS_FILE = '/etc/lab-selinux-labels';
 
 /** pam_systemd is removed because it starts a user manager at each login, which takes seconds under emulation. */

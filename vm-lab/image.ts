@@ -2,16 +2,17 @@
  * Builds the Debian base image and caches it under a hash of its inputs. Each machine's disk is a copy-on-write layer
  * over this image.
  */
+
 import { createHash } from 'node:crypto';
 import { access, mkdir, mkdtemp, readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { execa } from 'execa';
 import { withFileLock } from './file-lock.ts';
 import { SEARCH_PATH } from './host-packages.ts';
-import { buildUmlRecipe, type ImageRecipe, QEMU_RECIPE } from './image-recipes.ts';
+import { addDatabases, buildUmlRecipe, type ImageRecipe, QEMU_RECIPE } from './image-recipes.ts';
 import { LabError } from './lab-error.ts';
 import { getCacheDir, getLabPaths, getLabsDir } from './lab-paths.ts';
-import type { Backend } from './lab-settings.ts';
+import { DEFAULT_SETTINGS, type LabSettings } from './lab-settings.ts';
 import { checkIdRanges } from './prerequisites.ts';
 import type { ProgressReporter } from './progress.ts';
 import { readLabState } from './running-lab-state-file.ts';
@@ -25,8 +26,12 @@ const KERNEL = '/usr/bin/linux.uml';
 const MODULES = '/usr/lib/uml/modules';
 
 /** Returns the path of the image, building it if it is not cached. Concurrent callers wait for a single build. */
-export async function ensureImage(progress: ProgressReporter, backend: Backend = 'uml'): Promise<string> {
-  const recipe = backend === 'qemu' ? QEMU_RECIPE : buildUmlRecipe(join(MODULES, await readKernelVersion()));
+export async function ensureImage(
+  progress: ProgressReporter,
+  { backend, hasDatabases }: LabSettings = DEFAULT_SETTINGS,
+): Promise<string> {
+  const base = backend === 'qemu' ? QEMU_RECIPE : buildUmlRecipe(join(MODULES, await readKernelVersion()));
+  const recipe = hasDatabases ? addDatabases(base) : base;
   const path = join(getCacheDir(), `${await hashImageInputs(recipe)}.img`);
   if (await exists(path)) return path;
   await checkIdRanges();

@@ -17,6 +17,8 @@ export interface LabSettings {
   readonly scaleOut: boolean;
   /** The memory of each director, for tests of large clusters. Only User-Mode Linux uses it. */
   readonly directorMemoryMib?: number;
+  /** Whether the realservers have Redis, PostgreSQL, Patroni and etcd. Only User-Mode Linux uses it. */
+  readonly hasDatabases?: true;
 }
 
 export const DEFAULT_SETTINGS: LabSettings = {
@@ -44,6 +46,7 @@ export function describeMismatch(running: LabSettings, requested: LabSettings): 
   if (running.selinux !== requested.selinux) return `SELinux ${running.selinux ? 'enforcing' : 'disabled'}`;
   if (running.scaleOut !== requested.scaleOut) return running.scaleOut ? 'three directors' : 'two directors';
   if (running.directorMemoryMib !== requested.directorMemoryMib) return 'another memory size';
+  if (running.hasDatabases !== requested.hasDatabases) return 'another image';
   return null;
 }
 

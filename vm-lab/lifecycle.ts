@@ -92,7 +92,7 @@ async function prepareHost(
   };
   await ensureHostPackages(progress, packages, settings.backend);
   await checkPrerequisites(settings.backend, machines);
-  return { ...settings, image: await ensureImage(progress, settings.backend) };
+  return { ...settings, image: await ensureImage(progress, settings) };
 }
 
 async function findRunning(paths: LabPaths, settings: LabSettings): Promise<Lab | undefined> {

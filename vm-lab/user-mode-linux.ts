@@ -19,7 +19,7 @@ export function getUmlMarker(machine: Machine): string {
 export async function prepareUml(
   paths: LabPaths,
   machine: Machine,
-  { image, directorMemoryMib }: LabState,
+  { image, ...settings }: LabState,
   commonKernelArgs: readonly string[],
 ): Promise<string[]> {
   const folder = getMachineDir(paths, machine);
@@ -28,7 +28,7 @@ export async function prepareUml(
   const kernelArgs = [
     getUmlMarker(machine),
     'uml_dir=/run/uml/',
-    `mem=${getMemoryMib(machine, directorMemoryMib)}M`,
+    `mem=${getMemoryMib(machine, settings)}M`,
     `ubd0=${join(folder, 'disk')},${image}`,
     `ubd1r=${join(folder, 'seed.tar')}`,
     'root=/dev/ubda',
