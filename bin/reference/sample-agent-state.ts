@@ -75,6 +75,7 @@ export const SAMPLE_STATE: AgentState = {
       service: 'https',
       realserver: 'web1',
       check: 'https',
+      role: true,
       verdict: 'up',
       since: 0,
       lastError: null,

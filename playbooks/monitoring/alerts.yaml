@@ -83,6 +83,14 @@ groups:
         annotations:
           summary: '{{ $value }} realservers of service {{ $labels.service }} are failing their checks but still receive traffic (fail_open)'
           runbook: docs/runbooks.md#lvsfailopen
+      - alert: LvsStandbysServe
+        expr: >-
+          max by (service) (lvs_service_standbys_serve) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the standbys of service {{ $labels.service }} serve in place of its other realservers'
+          runbook: docs/runbooks.md#lvsstandbysserve
       - alert: LvsRealserverDown
         expr: >-
           max by (service, realserver) (lvs_realserver_verdict{verdict="down"}) == 1

@@ -17,6 +17,7 @@ import { RoleKeeper } from './failover/role-keeper.ts';
 import { HoldManager } from './failover/takeover-hold-manager.ts';
 import { Trackers } from './failover/trackers.ts';
 import { VrrpClient, type VrrpClientOptions } from './failover/vrrp-client.ts';
+import { ConnectionResetter } from './ipvs/connection-resetter.ts';
 import { createRescheduleSwitch, withConnectionExpiry, withoutConnectionExpiry } from './ipvs/expire-connections.ts';
 import { HashTableKeeper } from './ipvs/hash-table-keeper.ts';
 import { IpvsController } from './ipvs/ipvs-controller.ts';
@@ -130,10 +131,10 @@ export class Components {
     });
     const paths = { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` };
     this.keyRotation = new KeyRotator({ ...options, paths, send: (message) => vrrpClient.send(message) });
-    const { prober } = this.checks;
+    const { prober, policies } = this.checks;
     this.trackers = new Trackers({ ...options, prober, vrrpClient, onTrackerChange: () => this.announcer.update() });
     const listAlertingTrackers = () => this.trackers.listAlerting(this.view);
-    this.notifications = new NotificationDispatcher({ ...options, prober, listAlertingTrackers });
+    this.notifications = new NotificationDispatcher({ ...options, prober, policies, listAlertingTrackers });
     this.handOvers = this.#createHandOvers(options);
   }
 
@@ -169,6 +170,11 @@ export class Components {
       withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
       setRescheduling: createRescheduleSwitch(this.temporarySysctls),
       hashTables: this.#hashTables,
+      resetter: new ConnectionResetter({
+        ...options,
+        temporarySysctls: this.temporarySysctls,
+        onReturn: () => this.resync.request(),
+      }),
       getSyncLoad: () => ({
         table: this.view.table.entries,
         peersAcceptLarge: this.peerSync.areAllPeersRecent,
@@ -184,7 +190,7 @@ export class Components {
       ...options,
       temporarySysctls: this.temporarySysctls,
       withProbePaths: (specs, work) => this.ipvsController.withProbePaths(specs, work),
-      isDown: (service, realserver) => this.checks.getHealth(service, realserver).verdict === 'down',
+      getFailures: (service, realserver) => this.checks.getFailures(service, realserver),
     });
   }
 

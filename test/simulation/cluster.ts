@@ -14,6 +14,7 @@ import {
   GATEWAY,
   loadConfig,
   REALSERVERS,
+  ROLE_PORT,
   ROUTED_VIP,
   SECOND_VIP,
   VIP,
@@ -30,13 +31,15 @@ export class Cluster {
   readonly settings;
   readonly network: Network;
   readonly directors: Director[];
-  /** The services of each VIP that clients use, each as `{port, realservers}`. */
+  /** The services of each VIP that clients use, each as `{port, realservers, standbys, hasRole}`. A replica is not listed. */
   readonly vips = new Map();
   readonly lines = [];
   /** Each function says whether a realserver refuses a director. */
   readonly outages = new Set();
   /** Each function gives the fault of a director's proxy, `dead` or `frozen`, if it has one. */
   readonly proxyFaults = new Set();
+  /** The newest entry names the realserver that has the role. */
+  readonly primaries = new Set([{ name: 'api1' }]);
   /** The newest configuration that an operator has begun to install. */
   stored;
   /** How long a kernel takes to list its connections, and when one last did that. */
@@ -57,7 +60,17 @@ export class Cluster {
       this.directors.push(new Director(this, this.directors.length + 1, this.stored));
     for (const { listen, realservers } of this.stored.config.services) {
       const [{ address, port }] = listen;
-      const service = { port, realservers: realservers.map(({ name }) => name) };
+      const names = realservers.map(({ name }) => name);
+      const hasRole = realservers[0].checks.some(({ role }) => role);
+      const listEligible = () => names.filter((name) => !hasRole || name === this.primary);
+      const service = {
+        port,
+        hasRole,
+        standbys: realservers.flatMap(({ name, standby }) => (standby ? name : [])),
+        get realservers() {
+          return listEligible();
+        },
+      };
       this.vips.set(address, [...(this.vips.get(address) ?? []), service]);
     }
     if (!this.settings.hasServices)
@@ -71,6 +84,10 @@ export class Cluster {
     this.#seed = (Math.abs(this.#seed) * 48_271 + 1) % 2_147_483_647;
     return this.#seed / 2_147_483_647;
   };
+
+  get primary() {
+    return [...this.primaries].at(-1).name;
+  }
 
   log(text) {
     this.lines.push(`${(this.time.nowMs / 1_000).toFixed(3).padStart(8)} ${text.trimEnd()}`);
@@ -94,7 +111,8 @@ export class Cluster {
   async probe(director, { address, port, timing }, sleep) {
     const isReachable = this.network.connects(director.name, 'realservers', 'eth2');
     if (!isReachable) await sleep(timing.timeoutMs);
-    const isOpen = port !== CLOSED_PORT && this.works(director, toRealserver(address));
+    const isAnswered = port === ROLE_PORT ? toRealserver(address) === this.primary : port !== CLOSED_PORT;
+    const isOpen = isAnswered && this.works(director, toRealserver(address));
     if (isReachable && isOpen) return { ok: true, latencyMs: 1 };
     return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
   }
@@ -152,10 +170,11 @@ export class Cluster {
 
   /** Whether the director's proxy answers, and each service of the VIP has a working realserver in its table. */
   forwards(director, vip) {
-    const isWorking = (realserver) => this.works(director, realserver);
     const hasRealservers = this.vips
       .get(vip)
-      .every(({ port }) => this.listWeighted(director, vip, port).some(isWorking));
+      .every(({ port, realservers }) =>
+        this.listWeighted(director, vip, port).some((name) => realservers.includes(name) && this.works(director, name)),
+      );
     return hasRealservers && this.getProxyState(director) === 'up';
   }
 

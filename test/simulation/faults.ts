@@ -158,6 +158,14 @@ export const FAULTS = {
     begin: ({ cluster, own, realservers }) =>
       include(cluster.outages, (name, realserver) => name === own.name && realservers.includes(realserver)),
   },
+  switchover: {
+    needs: 'hasPools',
+    weight: 6,
+    fields: { primary: fc.constantFrom('web3', 'web3', 'api1', 'no realserver') },
+    isShared: true,
+    describe: ({ primary }) => `${primary} has the role`,
+    begin: ({ cluster, primary }) => include(cluster.primaries, { name: primary }),
+  },
   proxy: {
     weight: 6,
     needs: 'hasProxy',

@@ -72,6 +72,7 @@ export class Promises {
       if (cluster.settings.kind !== 'bgp') this.#checkOneMaster(vip);
       if (cluster.settings.hasClients) this.#checkServed(vip);
       this.#checkMoves(vip);
+      if (cluster.settings.hasPools) this.#checkMembers(vip);
     }
     for (const order of this.#operator.orders) if (!order.isEnding) this.#checkOrder(order);
     for (const [own, trial] of this.#operator.rollouts.trials) this.#checkTrial(own, trial);
@@ -107,6 +108,25 @@ export class Promises {
     const quietMs = cluster.time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs);
     if (able !== undefined && !isFrozen && !this.#isUpToNeighbours(vip, claimers))
       this.#limit(this.bounds.settleMs, 2, `${vip} is not served, although ${able.name} could serve it`, quietMs);
+  }
+
+  /** The members follow from what a director can see now, whatever it has seen before. Fail-open is the exception. */
+  #checkMembers(vip) {
+    const cluster = this.#cluster;
+    const { orders } = this.#operator;
+    const knowsOrders = (own) => orders.values().every((order) => order.confirmed.has(own) && !order.isEnding);
+    for (const own of cluster.directors.filter((director) => director.isRunning && knowsOrders(director))) {
+      for (const { port, realservers, standbys, hasRole } of cluster.vips.get(vip)) {
+        const usable = realservers.filter(
+          (name) => cluster.works(own, name) && !this.#operator.hasOrder('drain', name),
+        );
+        const normal = usable.filter((name) => !standbys.includes(name));
+        const expected = (normal.length > 0 ? normal : usable).sort().join();
+        const found = cluster.listWeighted(own, vip, port).sort().join();
+        if (found !== expected && (hasRole || expected !== ''))
+          this.#limit(this.bounds.settleMs, 8, `${own.name} sends port ${port} to [${found}], not to [${expected}]`);
+      }
+    }
   }
 
   /** Whether the ARP caches decide: a MASTER hears no peer, so it cannot know that they point elsewhere. */

@@ -37,6 +37,7 @@ const anyStoryWith = (purpose) =>
 
 export const anyStory = fc.oneof(
   { weight: 6, arbitrary: anyStoryWith({}) },
+  { weight: 2, arbitrary: anyStoryWith({ hasPools: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true, hasServices: false }) },
 );

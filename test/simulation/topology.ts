@@ -17,12 +17,14 @@ export const DEFAULT_SETTINGS = {
   /** Whether the VIPs also need a program on the director, which a script and a process tracker watch. */
   hasProxy: false,
   hasServices: true,
+  /** Whether web3 is a standby of `web`, and `api` follows a role that api1 and web3 can have. */
+  hasPools: false,
 };
 
 export const REALSERVERS = { web1: '10.9.1.21', web2: '10.9.1.22', web3: '10.9.1.23', api1: '10.9.1.24' };
 export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
 
-export const CLOSED_PORT = 8_080;
+export const [CLOSED_PORT, ROLE_PORT] = [8_080, 8_008];
 
 const loaded = new Map();
 
@@ -35,7 +37,7 @@ export function loadConfig(settings, generation = 1, vrid = 51, hasTypo = false)
 }
 
 function buildTopology(settings, generation, vrid, hasTypo) {
-  const { kind, directors, failsOpen, hasFastChecks, hasProxy, hasServices } = settings;
+  const { kind, directors, failsOpen, hasFastChecks, hasProxy, hasServices, hasPools } = settings;
   const numbers = Array.from({ length: directors }, (_, index) => index + 1);
   const [isNat, vip] = [kind === 'sync-group', kind === 'bgp' ? ROUTED_VIP : VIP];
   const service = {
@@ -51,6 +53,7 @@ function buildTopology(settings, generation, vrid, hasTypo) {
     web: { ...service, listen: `${vip}:80`, realservers: ['web1', 'web2', 'web3'] },
     api: { ...service, listen: `${kind === 'two-instances' ? SECOND_VIP : vip}:81`, realservers: ['api1'] },
   };
+  if (hasPools) addRolesAndStandbys(services);
   return {
     cluster: 'test',
     directors: Object.fromEntries(
@@ -62,6 +65,15 @@ function buildTopology(settings, generation, vrid, hasTypo) {
     ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] } } }),
     ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers, vrid)),
   };
+}
+
+/** Flap damping is off, because it gives directors that saw different failures different check results for minutes. */
+function addRolesAndStandbys({ web, api }) {
+  const checks = web.checks.map((check) => ({ ...check, flap_damping: false }));
+  const realservers = ['web1', 'web2', { name: 'web3', standby: true }];
+  Object.assign(web, { checks, realservers, fail_back: { after: '10s', connections: 'reset' } });
+  const role = { tcp: ROLE_PORT, role: true };
+  Object.assign(api, { checks: [...checks, role], realservers: ['api1', 'web3'], on_fail: { action: 'reset' } });
 }
 
 function buildVrrp({ kind, preempts, usesMulticast, hasProxy }, numbers, vrid) {

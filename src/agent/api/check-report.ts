@@ -59,10 +59,12 @@ function buildCheckState(
   current: ProbeState,
   { plan, nowMs, toEpochMs }: CheckSnapshot,
 ): CheckState {
-  const { verdict, sinceMs, ranMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
+  const { sinceMs, ranMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
   const since = toEpochMs(sinceMs);
   const ranAt = ranMs === undefined ? null : toEpochMs(ranMs);
   const spec = plan.probes.get(key);
+  const role = spec?.check.role;
+  const verdict = role && current.verdict === 'down' ? 'no-role' : current.verdict;
   const isFlapping = spec !== undefined && isDamped(current, nowMs);
   const isSame =
     before !== undefined &&
@@ -80,6 +82,7 @@ function buildCheckState(
   const { service, realserver, port, check } = identity;
   const state: CheckState = { service, realserver, check, verdict, since, ranAt, lastError, latencyMs };
   if (port !== undefined) state.port = port;
+  if (role) state.role = true;
   if (weight !== null) state.weight = weight;
   if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
   if (isFlapping) state.flapping = { falls, rise: computeDampedRise(spec.timing, falls) };

@@ -1,6 +1,6 @@
 /**
- * Builds the section of `GET /v1/state` that shows quorum, fail-open, sorry server and slow start for each service.
- * Does no I/O.
+ * Builds the section of `GET /v1/state` that shows quorum, standbys, fail-open, sorry server and slow start for each
+ * service. Does no I/O.
  */
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
@@ -10,7 +10,6 @@ import type { HealthStatus } from '../checks/health/check-state.ts';
 import type { ServiceHealth } from '../checks/health/service-health.ts';
 
 /**
- * Builds the reported quorum, fail-open, sorry server and slow start state of one service.
  * @param sorry - health status of the sorry server
  * @param toEpochMs - converts monotonic ms to epoch ms
  */
@@ -27,9 +26,23 @@ export function buildPolicyState(
   return {
     name: service.name,
     quorum: { state: quorum, since: toEpochMs(quorumSinceMs), ...healthyWeight, needed, hysteresis },
+    ...(service.failBack && { standbys: describeStandbys(service, health, toEpochMs) }),
     sorry: service.sorry === null ? null : getSorryState(health, sorry),
     failOpen: open === null ? null : { since: toEpochMs(open.sinceMs), realservers: [...open.held] },
     rising: listSlowStarts(service, health, nowMs, toEpochMs),
+  };
+}
+
+function describeStandbys(
+  service: ServiceConfig,
+  { standbys, waiting }: ServiceHealth,
+  toEpochMs: (monotonicMs: number) => number,
+): PolicyState['standbys'] {
+  return {
+    realservers: service.realservers.flatMap((own) => (own.standby ? getDestinationLabel(service, own) : [])),
+    since: standbys && toEpochMs(standbys.sinceMs),
+    failBackAt: standbys?.failBackMs == null ? null : toEpochMs(standbys.failBackMs),
+    waiting: [...waiting],
   };
 }
 

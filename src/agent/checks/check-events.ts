@@ -26,6 +26,16 @@ export class CheckEvents {
     const { realserver, service } = this.#formatUsers(spec);
     const isDown = verdict === 'down';
     const outcome = isDown ? `failed: ${lastError}` : 'passed';
+    if (spec.check.role) {
+      const summary = `${realserver} ${isDown ? 'does not have' : 'has'} the role`;
+      const text = `${summary} for ${shortenNameList(service)}: check ${describeProbe(spec)} ${outcome}`;
+      this.#journal.log('notice', isDown ? 'check.role_lost' : 'check.role_gained', text, {
+        realserver,
+        service,
+        before,
+      });
+      return summary;
+    }
     const rise = computeDampedRise(spec.timing, falls);
     const flaps = isDown && falls > 1 ? `; it is flapping and must pass ${rise} checks in a row to come back up` : '';
     const message = `${realserver} is ${verdict} for ${shortenNameList(service)}: check ${describeProbe(spec)} ${outcome}${flaps}`;

@@ -8,7 +8,7 @@ import { findOverride } from '../ipvs/table/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
-import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
+import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
 import { renameRealservers } from './health/renamed-health.ts';
 import type { ServiceHealth } from './health/service-health.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
@@ -60,6 +60,13 @@ export class HealthChecks {
       onHealthChange: (...change) => {
         onResult(events.logHealthChange(...change));
         options.onHealthChange();
+      },
+      // A role that leaves one realserver arrives at another.
+      onRoleDoubt: (spec) => {
+        const { plan } = this.prober;
+        const services = new Set(listUsers(spec).map(({ service }) => service));
+        const keys = [...services].flatMap((service) => this.policies.listProbeKeys(service));
+        this.prober.runEarly(splitRoleProbes(plan, keys).roles.filter((key) => key !== spec.key));
       },
       onWeightChange: (...change) => {
         const cause = events.logWeightChange(...change);
@@ -120,9 +127,14 @@ export class HealthChecks {
     return changed.size === 0 ? undefined : snapshotHealth(probes, this.#options.clock.now(), own);
   }
 
-  /** Returns the combined state of the checks of a realserver in a service. */
-  getHealth(service: string, realserver: string): ReturnType<Prober['getCombinedHealth']> {
-    return this.prober.getCombinedHealth(this.policies.getProbeKeys(service, realserver));
+  /** Whether an ordinary check of a realserver is down in a service, and whether it lacks the role. */
+  getFailures(service: string, realserver: string): { readonly isDown: boolean; readonly lacksRole: boolean } {
+    const { prober, policies } = this;
+    const { ordinary, roles } = splitRoleProbes(prober.plan, policies.getProbeKeys(service, realserver));
+    return {
+      isDown: prober.getCombinedHealth(ordinary).verdict === 'down',
+      lacksRole: prober.getCombinedHealth(roles).verdict !== 'up',
+    };
   }
 
   /** Evaluates the service policies, and returns what the weights in the table depend on. */
@@ -132,8 +144,17 @@ export class HealthChecks {
     const nowMs = clock.now();
     return {
       getHealth: (service, realserver) => {
-        const { sinceMs, ...health } = this.getHealth(service, realserver);
-        return { ...health, forMs: nowMs - sinceMs };
+        const keys = this.policies.getProbeKeys(service, realserver);
+        const { sinceMs, ...health } = this.prober.getCombinedHealth(keys);
+        if (health.verdict === 'up') return { ...health, forMs: nowMs - sinceMs };
+        const states = keys.flatMap((key) => this.prober.getState(key) ?? []);
+        const hasFailed = states.some(({ verdict, lastError }) => verdict === 'down' && lastError !== null);
+        return {
+          ...health,
+          forMs: nowMs - sinceMs,
+          hasFailed,
+          lacksRole: this.getFailures(service, realserver).lacksRole,
+        };
       },
       policy: (service) => this.policies.getPolicy(service, nowMs),
       overrides: overrides(),

@@ -9,7 +9,7 @@ import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import type { ProbePlan, ProbeSpec } from './health/probes-from-config.ts';
+import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 
 /**
@@ -18,7 +18,7 @@ import type { InitialProbeState, Prober } from './prober.ts';
 export type PreviousHealthLookup = (
   service: string,
   realserver: string,
-) => Omit<InitialProbeState, 'weight'> | undefined;
+) => (Omit<InitialProbeState, 'weight'> & { readonly lacksRole?: boolean }) | undefined;
 
 /**
  * Returns a function that looks up a realserver's health status under the current check configuration. Use that
@@ -43,8 +43,10 @@ export function snapshotHealth(
   return (service, realserver) => {
     const probes = probesByRealserver.get(toRealserverKey(service, realserver));
     if (probes === undefined) return undefined;
-    const { verdict, sinceMs } = prober.getCombinedHealth(probes);
-    return { verdict, forMs: probes.length === 0 ? 0 : nowMs - sinceMs };
+    const { ordinary, roles } = splitRoleProbes(prober.plan, probes);
+    const { verdict, sinceMs } = prober.getCombinedHealth(ordinary);
+    const lacksRole = prober.getCombinedHealth(roles).verdict !== 'up';
+    return { verdict, forMs: ordinary.length === 0 ? 0 : nowMs - sinceMs, ...(lacksRole && { lacksRole }) };
   };
 }
 
@@ -56,26 +58,40 @@ export function snapshotHealth(
  */
 export function buildInitialStates(
   config: Config,
-  { destinations }: ProbePlan,
+  plan: ProbePlan,
   kernel: readonly ServiceEntry[],
   getPrevious: PreviousHealthLookup | null,
 ): (spec: ProbeSpec) => InitialProbeState {
   const weights = getKernelWeights(config, kernel);
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
+  const standbys = new Set(
+    config.services.flatMap((service) =>
+      service.realservers.flatMap((own) =>
+        own.standby ? toRealserverKey(service.name, getDestinationLabel(service, own)) : [],
+      ),
+    ),
+  );
+  const { destinations } = plan;
   const initialStates = new Map<string, InitialProbeState>();
   for (const { service, probes, ...destination } of destinations) {
     const realserver = formatDestinationLabel(destination);
-    const weight = weights.get(toRealserverKey(service, realserver));
-    const initial =
-      inferFromPrevious(getPrevious?.(service, realserver), weight) ?? inferFromWeight(weight, getMissingMs(service));
+    const id = toRealserverKey(service, realserver);
+    const [weight, previous] = [weights.get(id), getPrevious?.(service, realserver)];
+    const { ordinary, roles } = splitRoleProbes(plan, probes);
+    const inferred = inferFromWeight(weight, getMissingMs(service));
+    // A replica or a standby has no weight even if it is healthy.
+    const isDoubtful = inferred?.verdict === 'down' && (roles.length > 0 || standbys.has(id));
+    const initial = inferFromPrevious(previous, weight) ?? (isDoubtful ? undefined : inferred);
     if (initial === undefined) continue;
-    for (const key of probes) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
+    // Only a realserver that served is presumed to have the role. For the others, the first result decides.
+    const keys = initial.verdict === 'up' && !previous?.lacksRole ? probes : ordinary;
+    for (const key of keys) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
   }
   const startingUp = new Set(config.services.filter(({ start }) => start === 'up').map(({ name }) => name));
   const presumedUp = new Set(destinations.flatMap(({ service, probes }) => (startingUp.has(service) ? probes : [])));
   return ({ key, check }) => {
-    if (!initialStates.has(key) && presumedUp.has(key))
+    if (!initialStates.has(key) && presumedUp.has(key) && !check.role)
       return { verdict: 'unknown', weight: null, forMs: 0, startsUp: true };
     const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
     const setsWeight = verdict === 'up' && check.kind === 'script' && check.setsWeight;
@@ -90,7 +106,7 @@ function inferFromPrevious(
   weight: KernelWeight,
 ): InitialProbeState | undefined {
   if (previous === undefined || previous.verdict === 'unknown') return undefined;
-  return { ...previous, weight: typeof weight === 'number' ? weight : null };
+  return { verdict: previous.verdict, forMs: previous.forMs, weight: typeof weight === 'number' ? weight : null };
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
-import { buildDesiredTable, type DesiredService, type ServicePolicy } from '../ipvs/table/desired-table.ts';
+import { buildDesiredTable, DEFAULT_POLICY, type DesiredService } from '../ipvs/table/desired-table.ts';
 import { estimateServedMs } from '../ipvs/table/slow-start.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { Quorum } from './health/quorum.ts';
@@ -37,9 +37,14 @@ export function inferServiceHealth(
     (notifiedQuorum === 'down' || !sharesEntryWithSorry(service)) &&
     buildFullTable(service, true).some((candidate) => (getKernelWeight(candidate, 0, weights) ?? 0) > 0);
   const quorum = isSorryActive ? 'down' : notifiedQuorum;
+  const serving = new Set(servingSince.map(([name]) => name));
+  const standbysServe = service.realservers.some(
+    (own) => own.standby && serving.has(getDestinationLabel(service, own)),
+  );
   return {
     quorum,
     servingQuorum: quorum,
+    standbys: standbysServe ? { sinceMs: nowMs, failBackMs: null } : null,
     isSorryActive,
     servingSince: new Map(servingSince),
   };
@@ -130,11 +135,7 @@ function getKernelWeight(
  * `isSorryActive` is true, the sorry server comes first.
  */
 function buildFullTable(service: ServiceConfig, isSorryActive: boolean): DesiredService[] {
-  const policy: ServicePolicy = {
-    isFailOpen: () => false,
-    servedMs: () => Number.POSITIVE_INFINITY,
-    isSorryActive,
-  };
+  const policy = { ...DEFAULT_POLICY, isSorryActive };
   const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
   return buildDesiredTable({ services: [service] }, { getHealth, policy: () => policy, overrides: [], wallMs: 0 });
 }

@@ -17,9 +17,11 @@ import {
   listDirectProbes,
   type PathSelection,
   type PlannedPathProbe,
+  planDirectConnect,
   planPathProbes,
 } from './health/path-probe-plan.ts';
 import type { ProbeSpec } from './health/probes-from-config.ts';
+import type { HealthChecks } from './health-checks.ts';
 import type { Probe } from './probes/probe-factory.ts';
 import { createViaVipProbe, type PathReservations } from './probes/via-vip-probe.ts';
 
@@ -33,8 +35,7 @@ export interface PathProberOptions {
     specs: readonly ProbeSpec[],
     work: (paths: PathReservations) => Promise<T>,
   ) => Promise<T>;
-  /** Whether the ordinary checks have marked the realserver as down. */
-  readonly isDown: (service: string, realserver: string) => boolean;
+  readonly getFailures: HealthChecks['getFailures'];
 }
 
 type Verdict = Pick<PathProbeResult, 'outcome' | 'detail'>;
@@ -69,11 +70,9 @@ export class PathProber {
   }
 
   async run(stored: StoredConfig, selection: PathSelection): Promise<PathProbeResult[]> {
-    const { clock, temporarySysctls, withProbePaths, isDown } = this.#options;
+    const { clock, temporarySysctls, withProbePaths } = this.#options;
     const planned = planPathProbes(stored.config, stored.self, selection);
-    const down = new Set(
-      planned.filter(({ service, destination }) => isDown(service.name, getDestinationLabel(service, destination))),
-    );
+    const down = new Set(planned.filter((probe) => this.#getFailures(probe).isDown));
     const specs = planned.flatMap((probe) => (down.has(probe) || 'skipReason' in probe.spec ? [] : [probe.spec]));
     const timeLimit = new AbortController();
     const slots = createSemaphore(MAX_PARALLEL_PROBES);
@@ -133,7 +132,20 @@ export class PathProber {
     }
     if (isSilent()) return skip('the UDP check has no `expect`, and the realserver did not answer it');
     if (verdict.outcome === 'passed' || verdict.outcome === 'skipped') return verdict;
-    return this.#classifyFailure(spec, verdict, await (directError ?? this.#findDirectError(probe, run)));
+    const error = await (directError ?? this.#findDirectError(probe, run));
+    if (error === undefined && (await this.#isPassive(probe, run)))
+      return skip('it does not have the role, and accepts no connections on its own address either');
+    return this.#classifyFailure(spec, verdict, error);
+  }
+
+  #getFailures({ service, destination }: PlannedPathProbe): ReturnType<PathProberOptions['getFailures']> {
+    return this.#options.getFailures(service.name, getDestinationLabel(service, destination));
+  }
+
+  /** In an active-passive pair, the program runs only on the realserver that has the role. */
+  async #isPassive(probe: PlannedPathProbe, { signal }: Run): Promise<boolean> {
+    const spec = this.#getFailures(probe).lacksRole ? planDirectConnect(probe) : undefined;
+    return spec !== undefined && !(await this.#options.createProbe(spec)(signal)).ok;
   }
 
   /**

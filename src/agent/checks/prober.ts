@@ -33,6 +33,8 @@ type ProbePool = keyof typeof MAX_CONCURRENT;
 const SKIPPED_RETRY_MS = 1_000;
 /** The time between two probes that skip their warm-up, so that thousands of them do not start at once. */
 const NEW_PROBE_SPACING_MS = 2;
+/** Equals the shortest `interval`. */
+const MIN_EARLY_SPACING_MS = 100;
 
 export interface ProberOptions {
   readonly clock: Clock;
@@ -52,6 +54,8 @@ export interface ProberOptions {
   readonly onHealthChange: (spec: ProbeSpec, state: CheckState, before: HealthStatus) => void;
   /** Called when a probe reports a new weight and its health status is unchanged. */
   readonly onWeightChange: (spec: ProbeSpec, state: CheckState) => void;
+  /** Called when a role check gives another answer than its status says. */
+  readonly onRoleDoubt?: (spec: ProbeSpec) => void;
 }
 
 /** Initial state of a probe that has not run yet. */
@@ -114,7 +118,12 @@ export class Prober {
     for (const [key, spec] of plan.probes) {
       if (this.#probes.has(key)) continue;
       const { verdict, forMs, ...known } = initial(spec);
-      const state = { ...createCheckState(verdict, spec.timing, nowMs, random()), ...known, sinceMs: nowMs - forMs };
+      const state = {
+        ...createCheckState(verdict, spec.timing, nowMs, random()),
+        ...known,
+        ...(spec.check.role && { isRole: spec.check.role }),
+        sinceMs: nowMs - forMs,
+      };
       this.#probes.set(key, { spec, probe: createProbe(spec), state, run: null });
       this.#counts[state.verdict] += 1;
       this.#schedule.set(key, state.nextMs);
@@ -138,6 +147,20 @@ export class Prober {
     }
     this.#setTimer();
     return waiting.length;
+  }
+
+  /** Runs these probes now, unless they are running or are already confirming a change. */
+  runEarly(keys: readonly string[]): void {
+    const nowMs = this.#options.clock.now();
+    for (const key of keys) {
+      const active = this.#probes.get(key);
+      if (active === undefined || active.run !== null || active.state.contraryResults > 0) continue;
+      const earliestMs = Math.max(nowMs, (active.state.ranMs ?? 0) + MIN_EARLY_SPACING_MS);
+      if (earliestMs >= active.state.nextMs) continue;
+      active.state = { ...active.state, nextMs: earliestMs };
+      this.#schedule.set(key, earliestMs);
+    }
+    this.#setTimer();
   }
 
   get plan(): ProbePlan {
@@ -316,6 +339,7 @@ export class Prober {
     this.#schedule.set(key, active.state.nextMs);
     if (active.state.verdict !== before) this.#options.onHealthChange(spec, active.state, before);
     else if (active.state.weight !== weight) this.#options.onWeightChange(spec, active.state);
+    if (spec.check.role && before === (result.ok ? 'down' : 'up')) this.#options.onRoleDoubt?.(spec);
   }
 }
 

@@ -10,7 +10,12 @@ import { listRealserversOfSorryHost } from '../ipvs/table/sorry-server.ts';
 import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
-import { type CheckedDestination, type ProbePlan, SORRY_SERVER_NAME } from './health/probes-from-config.ts';
+import {
+  type CheckedDestination,
+  type ProbePlan,
+  SORRY_SERVER_NAME,
+  splitRoleProbes,
+} from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-health.ts';
 import type { Prober } from './prober.ts';
 
@@ -109,8 +114,10 @@ export class RealserverStateCache {
     const { name, weight } = destination;
     const label = getDestinationLabel(service, destination);
     const { prober } = this.#options;
-    const probes = this.getProbeKeys(service.name, label);
-    const { verdict, sinceMs, weight: checkWeight } = prober.getCombinedHealth(probes);
+    const all = this.getProbeKeys(service.name, label);
+    const { ordinary: probes, roles } = splitRoleProbes(prober.plan, all);
+    const { verdict, sinceMs } = prober.getCombinedHealth(probes);
+    const { weight: checkWeight } = prober.getCombinedHealth(all);
     const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
     const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
     const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
@@ -119,9 +126,11 @@ export class RealserverStateCache {
     return {
       name: label,
       verdict,
+      ...(roles.length > 0 && { role: prober.getCombinedHealth(roles).verdict }),
+      ...(destination.standby && { isStandby: true }),
       sinceMs,
       isPresumed,
-      isPresumedUp: verdict === 'up' && probes.some((key) => isPresumedUp(prober.getState(key))),
+      isPresumedUp: verdict === 'up' && all.some((key) => isPresumedUp(prober.getState(key))),
       isRecovering: down.length > 0 && down.every((key) => isRecovering(prober.getState(key))),
       isDeliberate,
       weight: override?.weight ?? checkWeight ?? weight,

@@ -10,7 +10,7 @@ import type { Listener } from '../../model/config/listen-address-schema.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { ServiceMember } from './health/service-health.ts';
+import { hasRole, type ServiceMember } from './health/service-health.ts';
 
 export class ServedListeners {
   readonly #file: StateFile<readonly string[]>;
@@ -53,7 +53,7 @@ export class ServedListeners {
   record(service: ServiceConfig, members: readonly ServiceMember[]): void {
     // A realserver without checks is always up, even if its application has never run.
     if (service.realservers.every(({ checks }) => checks.length === 0)) return;
-    if (!members.some(({ verdict, isPresumedUp }) => verdict === 'up' && !isPresumedUp)) return;
+    if (!members.some((own) => own.verdict === 'up' && hasRole(own) && !own.isPresumedUp)) return;
     const added = listKeys(service).filter((listener) => !this.#listeners.has(listener));
     if (added.length === 0) return;
     for (const listener of added) this.#listeners.add(listener);

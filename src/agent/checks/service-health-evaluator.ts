@@ -1,6 +1,6 @@
 /**
- * Evaluates the service-level policies (quorum, fail-open, sorry server, slow start) and keeps their state. The
- * decision logic, which does no I/O, is in checks/health.
+ * Evaluates the service-level policies (quorum, standbys, fail-open, sorry server, slow start) and keeps their
+ * state. The decision logic, which does no I/O, is in checks/health.
  */
 
 import type { Config } from '../../model/config/config.ts';
@@ -113,6 +113,11 @@ export class ServicePolicies {
     return new Map([...this.#services].map(([name, { health }]) => [name, health]));
   }
 
+  listWithStandbys(): ReadonlyMap<string, ServiceHealth> {
+    const records = this.#services.values().filter(({ service }) => service.failBack !== undefined);
+    return new Map(records.map(({ service, health }) => [service.name, health]));
+  }
+
   /** Continues from an earlier state, so that neither the hysteresis of the quorum nor a slow start applies. */
   restoreHealth(name: string, health: ServiceHealth): void {
     const record = this.#services.get(name);
@@ -127,9 +132,11 @@ export class ServicePolicies {
     for (const record of this.#services.values()) {
       const { service, rules, adopted } = record;
       const snapshot = this.#members.getSnapshot(service);
-      // Skip a service whose realserver states are unchanged. A service in fail-open is never skipped, because
-      // fail-open can end on a timeout without any state change.
-      if (snapshot === record.snapshot && record.health.failOpen.open === null) continue;
+      // Skip a service whose realserver states are unchanged. Fail-open and the wait for a fail-back also end
+      // with the passing of time.
+      const { failOpen, standbys } = record.health;
+      if (snapshot === record.snapshot && failOpen.open === null && nowMs < (standbys?.failBackMs ?? Infinity))
+        continue;
       record.snapshot = snapshot;
       const before =
         nowMs < adopted.untilMs
@@ -166,6 +173,8 @@ export class ServicePolicies {
       isFailOpen: (realserver) => health !== undefined && isKeptByFailOpen(health, realserver),
       servedMs: (realserver) => nowMs - (health?.servingSince.get(realserver) ?? nowMs),
       isSorryActive: health?.isSorryActive ?? false,
+      isWaiting: (realserver) => health?.waiting.has(realserver) ?? false,
+      hasFailedBack: health?.standbys === null && health.servingQuorum === 'up',
     };
   }
 
@@ -196,6 +205,11 @@ export class ServicePolicies {
     return this.#members.getProbeKeys(service, realserver);
   }
 
+  listProbeKeys(service: string): string[] {
+    const members = this.#services.get(service)?.snapshot?.members ?? [];
+    return members.flatMap(({ name }) => this.getProbeKeys(service, name));
+  }
+
   getRating(service: string): ServiceRating {
     return this.#services.get(service)?.rating ?? INACTIVE_RATING;
   }
@@ -215,5 +229,6 @@ function buildRules(service: ServiceConfig): ServiceRules {
     failOpen: computeFailOpenRules(service),
     startsUp: service.start === 'up',
     hasSorry: service.sorry !== null,
+    failBackAfterMs: service.failBack?.afterMs,
   };
 }

@@ -12,6 +12,7 @@ import { ALL_FAILING, type Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
 import { findObstacle, listObstacles, listSubjects, listTrackerObstacles, type Obstacle } from './obstacles.ts';
 import {
+  FALLBACKS,
   findShortfall,
   hasAny,
   isBetter,
@@ -105,7 +106,8 @@ function findWithdrawalReason(situation: Situation): string | undefined {
     return `the IPVS table has errors here, but not on ${peer.director}`;
   const tracker = findObstacle(obstacles, 'tracker-down')?.subject;
   if (tracker !== undefined && (peer || config.onQuorumLoss === 'withdraw')) return `the tracked ${tracker} is down`;
-  const service = findObstacle(obstacles, 'no-quorum', 'fail-open')?.subject;
+  // Standbys are a service's own plan for a failure, so only a peer that does not need them is a reason to withdraw.
+  const service = findObstacle(obstacles, 'no-quorum', 'fail-open', ...(peer ? FALLBACKS : []))?.subject;
   if (service === undefined) return undefined;
   if (peer && readStanding(peer, config.vips).failing === 0)
     return `the checks of service ${service} fail here, but pass on ${peer.director}`;

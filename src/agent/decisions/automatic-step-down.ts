@@ -12,7 +12,7 @@ import type { AgentView } from './agent-view.ts';
 import type { Deferral } from './holds.ts';
 import { type LocalGroup, listLocalGroups } from './local-instances.ts';
 import { findObstacle, getInstanceGroup, listObstacles, listTrackerObstacles, type Obstacle } from './obstacles.ts';
-import { findShortfall, isSick, rateObstacles, type Shortfall } from './standing.ts';
+import { FALLBACKS, findShortfall, isSick, rateObstacles, type Shortfall } from './standing.ts';
 import { isResting, type StepDown, startRest } from './step-down-damping.ts';
 
 /** What this rule knows about a sync group, or an instance that has none. */
@@ -81,7 +81,7 @@ function rateGroup(
   const stepDown = before?.stepDown && { ...before.stepDown, hasMoved: before.stepDown.hasMoved || hasLeft };
   const peers = view.peers.all.filter(
     (peer) =>
-      findObstacle(obstacles, 'table-failed', 'no-quorum', 'fail-open', 'tracker-down') &&
+      findObstacle(obstacles, 'table-failed', 'no-quorum', 'tracker-down', ...FALLBACKS) &&
       isInContact(peer, view.nowMs) &&
       members.every(({ speakers }) => speakers.some(({ director }) => director === peer.director)),
   );

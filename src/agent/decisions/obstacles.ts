@@ -35,6 +35,7 @@ const SERVICE_TESTS = {
   inactive: ({ quorum }) => quorum === 'inactive',
   unconfirmed: ({ quorum }) => quorum === 'unconfirmed',
   'fail-open': ({ isFailOpen }) => isFailOpen,
+  'on-standbys': ({ needsStandbys }) => needsStandbys,
   'no-quorum': ({ quorum }) => quorum === 'lost' || quorum === 'returning',
   'no-realservers': ({ isEmpty }) => isEmpty,
 } satisfies Record<string, (rating: ServiceRating) => boolean>;

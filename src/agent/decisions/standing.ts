@@ -13,6 +13,9 @@ const REPORT_DELAY_MS = 3_000;
 /** A change of a tracker is sent at once. This allows for one lost message, and for a process scan. */
 const TRACKER_REPORT_DELAY_MS = 1_500;
 
+/** A director that needs one of these leaves the VIPs to a peer whose checks pass. */
+export const FALLBACKS = ['fail-open', 'on-standbys'] as const;
+
 /** Why a peer should serve instead of this director. */
 export interface Shortfall {
   readonly peer: string;
@@ -86,7 +89,7 @@ export function findShortfall(
   if (peer === undefined) return undefined;
   const sinceMs = before?.sinceMs ?? view.nowMs;
   if (findObstacle(obstacles, 'table-failed')) return { peer, services: [], trackers: [], sinceMs, isCertain: true };
-  const services = listSubjects(obstacles, 'no-quorum', 'fail-open');
+  const services = listSubjects(obstacles, 'no-quorum', ...FALLBACKS);
   const ratings = services.map(view.checks.getRating);
   const down = obstacles.filter(({ kind }) => kind === 'tracker-down');
   const hasLasted =
@@ -111,6 +114,8 @@ export function isBetter(
   if (isUnready || (!hasSameConfig && peer.lastMessage?.standings === undefined)) return false;
   if (findObstacle(obstacles, 'table-failed') || countFailures(obstacles) > standing.failing) return true;
   return (
-    hasSameConfig && findObstacle(obstacles, 'fail-open') !== undefined && !hasAny(peer.lastMessage?.degradedVips, vips)
+    hasSameConfig &&
+    findObstacle(obstacles, ...FALLBACKS) !== undefined &&
+    !hasAny(peer.lastMessage?.degradedVips, vips)
   );
 }

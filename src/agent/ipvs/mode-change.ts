@@ -39,7 +39,7 @@ export interface ModeChangeResult {
  * How long a destination stays deleted, for each attempt. The kernel expires the entries in the background, and skips
  * those of a destination that is back (ip_vs_conn.c, ip_vs_expire_nodest_conn_flush).
  */
-const EXPIRY_WAITS_MS = [50, 250, 1_000];
+export const EXPIRY_WAITS_MS = [50, 250, 1_000];
 
 /** Returns the changes that give an existing destination another forwarding method. */
 export function findModeChanges(changes: readonly IpvsChange[], kernel: readonly ServiceEntry[]): ModeChange[] {

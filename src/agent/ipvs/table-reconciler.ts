@@ -5,6 +5,7 @@ import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
+import type { ConnectionResetter } from './connection-resetter.ts';
 import type { HashTableKeeper } from './hash-table-keeper.ts';
 import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
 import { applyModeChanges, findModeChanges, type ModeChange } from './mode-change.ts';
@@ -48,6 +49,7 @@ export interface TableReconcilerOptions extends Runtime {
    */
   readonly setRescheduling: (isOn: boolean) => void;
   readonly hashTables?: Pick<HashTableKeeper, 'recordChanges' | 'repair'> | undefined;
+  readonly resetter?: ConnectionResetter | undefined;
 }
 
 /**
@@ -147,7 +149,7 @@ export class TableReconciler {
     }
     let errors: readonly string[];
     try {
-      errors = await this.#applyDifference(desired, reason);
+      errors = await this.#applyDifference(this.#options.resetter?.prepare(desired) ?? desired, reason);
     } catch (error) {
       errors = [(error as Error).message];
     }
@@ -185,9 +187,10 @@ export class TableReconciler {
       this.#internalKeys.add(serviceKey(id));
     if (changes.length === 0) {
       this.#setOwnership(owned);
-      const hashErrors = await this.#finish(entries, desired, leaving);
-      if (leaving.length === 0 && hashErrors.length === 0) this.#converged = { desired, entries };
-      return hashErrors;
+      const errors = await this.#finish(entries, desired, leaving);
+      if (leaving.length === 0 && errors.length === 0 && this.#view.entries === entries)
+        this.#converged = { desired, entries };
+      return errors;
     }
     const repairs = this.#findRepairs(changes, entries);
     const own = changes.filter((change) => !repairs.has(change));
@@ -211,15 +214,19 @@ export class TableReconciler {
     return [...errors, ...(await this.#finish(await ipvs.read(), desired, leaving))];
   }
 
-  /** Repairs the mh tables and updates the view. Returns the kernel's errors. */
+  /** Resets connections, repairs the mh tables and updates the view. Returns the kernel's errors. */
   async #finish(
-    entries: TableView['entries'],
+    before: TableView['entries'],
     desired: readonly DesiredService[],
     leaving: TableView['leaving'],
   ): Promise<readonly string[]> {
-    const errors = await this.#options.hashTables?.repair(desired, entries);
-    this.#updateView(errors ? await this.#options.ipvs.read() : entries, desired, leaving);
-    return errors ?? [];
+    const { ipvs, hashTables, resetter } = this.#options;
+    const reset = resetter?.hasWork(before) ? await resetter.reset(desired, before) : undefined;
+    if (reset) hashTables?.recordChanges(desired, [], reset.additions);
+    const entries = reset ? await ipvs.read() : before;
+    const errors = await hashTables?.repair(desired, entries);
+    this.#updateView(errors ? await ipvs.read() : entries, desired, leaving);
+    return [...(reset?.errors ?? []), ...(errors ?? [])];
   }
 
   /** Returns the changes that undo the work of another program in a service that the agent already managed. */
@@ -257,7 +264,8 @@ export class TableReconciler {
   }
 
   #updateRescheduling(entries: TableView['entries'], desired: readonly DesiredService[]): void {
-    this.#options.setRescheduling(hasEntriesAtZeroWeight(entries, desired, (key) => key in this.#owned));
+    const { resetter, setRescheduling } = this.#options;
+    setRescheduling(resetter?.needsExpiry || hasEntriesAtZeroWeight(entries, desired, (key) => key in this.#owned));
   }
 
   #setOwnership(owned: TableOwnership): void {

@@ -2,7 +2,7 @@
  * Expires closed TCP connections from the IPVS connection table, where they otherwise stay for two minutes. A BACKUP
  * gets these entries through connection sync. If the BACKUP misses the start of a new connection from the same port, it
  * wrongly matches the new packets to the old entry. The kernel has no command to delete an entry, so this module sends
- * sync messages with a short timeout to the local sync daemon. It expires the connections of blocked clients likewise.
+ * sync messages with a short timeout to the local sync daemon. It expires other connections likewise.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
@@ -19,6 +19,7 @@ import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.t
 import { createClientFilter, isDropped } from './blocked-connections.ts';
 import { CONNECTION_TABLE, readConnectionTable } from './connection-table.ts';
 import { type SyncEndpoint, sendToLocalDaemon } from './local-sync-daemon.ts';
+import { provokeResets } from './provoke-resets.ts';
 
 export interface ClosedConnections {
   /**
@@ -31,7 +32,20 @@ export interface ClosedConnections {
    * @throws Error
    */
   expireBlocked(rules: readonly BlockRules[], endpoint: SyncEndpoint): Promise<void>;
+  /**
+   * Makes the selected entries expire in a second. Persistence templates stay.
+   * @throws Error
+   */
+  expireSelected(select: EntryFilter, endpoint: SyncEndpoint): Promise<void>;
+  /**
+   * Lists the open TCP connections among the selected entries, as far as they can be found quickly.
+   * @returns a function that resets their clients. Call it when the entries are gone.
+   * @throws Error
+   */
+  prepareReset(select: EntryFilter): Promise<() => void>;
 }
+
+export type EntryFilter = (entry: ConnectionLine) => boolean;
 
 /**
  * How long to wait for the connection entries to expire. The sync messages set a timeout of one second, and the extra
@@ -44,8 +58,10 @@ const EXPIRY_WAIT_MS = 1_100;
  * first part is read.
  */
 const MAX_READ_MS = 500;
-/** The same limit for the connections of blocked clients, for which nothing waits. */
+/** The same limit if nothing waits for the result. */
 const MAX_BACKGROUND_READ_MS = 30_000;
+/** The clients that these limits leave out learn of a reset at their next packet. */
+const RESET_LIMITS = { maxMs: 250, maxItems: 10_000 };
 
 export const systemClosedConnections: ClosedConnections = {
   async expire(vips, endpoint) {
@@ -65,7 +81,24 @@ export const systemClosedConnections: ClosedConnections = {
         `only a part of the table could be read in ${MAX_BACKGROUND_READ_MS / 1000} s, which is the limit; the clients are blocked, and their other entries expire by themselves`,
       );
   },
+  async expireSelected(select, endpoint) {
+    const limits = { maxMs: MAX_BACKGROUND_READ_MS };
+    const { found } = await readConnectionTable(CONNECTION_TABLE, createParser(select), limits);
+    if (found.length > 0) await sendToLocalDaemon(encodeExpiryMessages(endpoint.id, found), endpoint);
+  },
+  async prepareReset(select) {
+    const parse = createParser((entry) => entry.protocol === 'tcp' && entry.state === 'ESTABLISHED' && select(entry));
+    const { found } = await readConnectionTable(CONNECTION_TABLE, parse, RESET_LIMITS);
+    return () => void provokeResets(found);
+  },
 };
+
+function createParser(select: EntryFilter): LineParser {
+  return (line) => {
+    const entry = parseConnectionLine(line);
+    return entry !== undefined && entry.clientPort !== 0 && select(entry) ? toConnection(entry) : undefined;
+  };
+}
 
 /** Parses one line of /proc/net/ip_vs_conn, and returns undefined if the line is not wanted. */
 type LineParser = (line: string) => SyncedConnection | undefined;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { TrackerState } from '../../model/status/agent-state.ts';
 import type { AlertTestReport } from '../../model/status/alert-test.ts';
 import type { Prober } from '../checks/prober.ts';
+import type { ServicePolicies } from '../checks/service-health-evaluator.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { RunProgram } from '../runtime/script-runner.ts';
@@ -30,6 +31,7 @@ import { UnknownRouterEvents } from './unknown-router-events.ts';
 export interface NotificationDispatcherOptions extends Runtime, Pick<AlerterOptions, 'createChannels'> {
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
+  readonly policies: Pick<ServicePolicies, 'listWithStandbys'>;
   /** Lists the trackers whose failure need not change a VRRP state. Returns undefined while that is not known. */
   readonly listAlertingTrackers: () => readonly TrackerState[] | undefined;
   /**
@@ -142,10 +144,12 @@ export class NotificationDispatcher {
     this.#unknownRouters.onReport(instances);
   }
 
-  /** Raises an alert for each MASTER command or tracker that has failed or recovered since the last call. */
+  /** Raises an alert for each condition that has begun or ended since the last call. */
   checkConditions(): void {
     const trackers = this.#alerter.isEnabled ? this.#options.listAlertingTrackers() : undefined;
-    if (trackers) this.#alerter.onConditions(listConditions(this.#subjects, this.commands.states, trackers));
+    if (trackers === undefined) return;
+    const standbys = this.#options.policies.listWithStandbys();
+    this.#alerter.onConditions(listConditions(this.#subjects, this.commands.states, trackers, standbys));
   }
 
   /** Raises an alert for each health status that has changed since the last call. */

@@ -5,14 +5,12 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
-import type { Listener } from '../../model/config/listen-address-schema.ts';
-import { acceptsPort, hasSeveralPorts } from '../../model/config/listeners.ts';
 import { PROBE_PORTS } from '../../model/config/via-vip-probes.ts';
 import type { Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { type ConnectionLine, isTemplate, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { OPEN_STATES, SYNC_FLAGS, type SyncEntry } from '../wire/ipvs-sync.ts';
+import { EntryOwners } from './entry-owners.ts';
 import type { Offer } from './messages.ts';
-import { getTemplateMark } from './offered-entries.ts';
 
 /** An older kernel shows a timer that is overdue as a huge number. */
 const MAX_EXPIRY_SECONDS = 2 ** 25;
@@ -28,36 +26,16 @@ export function hasPacketWithin({ idleSeconds }: ResolvedEntry, ms: number): boo
   return idleSeconds >= 0 && idleSeconds <= Math.ceil(ms / 1000) + 1;
 }
 
-interface ServiceListener {
-  readonly service: ServiceConfig;
-  readonly listener: Listener;
-}
-
 export class EntryResolver {
   readonly #timeouts: Offer['timeouts'];
   readonly #directors: ReadonlySet<string>;
-  readonly #byPort = new Map<string, ServiceConfig>();
-  readonly #byAddress: ReadonlyMap<string, readonly ServiceListener[]>;
-  readonly #byMark: ReadonlyMap<number | null, ServiceConfig>;
-  /** The services whose packets another program marks, by the address of each realserver. */
-  readonly #byRealserver: ReadonlyMap<string, readonly { service: ServiceConfig; port: number | null }[]>;
+  readonly #owners: EntryOwners;
 
   constructor(config: Config, timeouts: Offer['timeouts']) {
-    const { services, directors } = config;
-    const listeners = services.flatMap((service) => service.listen.map((listener) => ({ service, listener })));
-    const toKey = ({ listener }: ServiceListener): string =>
-      `${listener.protocol} ${toKernelAddress(listener.address)}`;
+    const { directors } = config;
     this.#timeouts = timeouts;
     this.#directors = new Set(directors.flatMap(({ dips }) => dips.map(({ address }) => toKernelAddress(address))));
-    for (const own of listeners) this.#byPort.set(`${toKey(own)} ${own.listener.port}`, own.service);
-    this.#byAddress = Map.groupBy(listeners, toKey);
-    this.#byMark = new Map(services.map((service) => [service.mark, service]));
-    this.#byRealserver = Map.groupBy(
-      services.flatMap((service) =>
-        service.externalMark ? service.realservers.map(({ address, port }) => ({ service, address, port })) : [],
-      ),
-      ({ address }) => toKernelAddress(address),
-    );
+    this.#owners = new EntryOwners(config);
   }
 
   /** @returns `ignored` for an entry that no client needs, and `unknown` for one of no configured service */
@@ -69,25 +47,10 @@ export class EntryResolver {
     if (isProbe || isDisabled || expiresInSeconds > MAX_EXPIRY_SECONDS) return 'ignored';
     // A sync message cannot describe a tunnel between address families.
     const isOneFamily = virtual.length === client.length && destination.length === client.length;
-    const service = isOneFamily ? this.#findService(line) : undefined;
+    const service = isOneFamily ? this.#owners.findService(line) : undefined;
     if (service === undefined) return 'unknown';
     if (this.#isRelayed(line, service)) return 'ignored';
     return isTemplate(line) ? toTemplate(line, service) : this.#toConnection(line, service);
-  }
-
-  #findService(line: ConnectionLine): ServiceConfig | undefined {
-    const { protocol, virtual, virtualPort, destination, destinationPort } = line;
-    if (protocol === 'ip') return this.#byMark.get(getTemplateMark(line));
-    const exact = this.#byPort.get(`${protocol} ${virtual} ${virtualPort}`);
-    if (exact !== undefined) return exact;
-    // The template of an FTP service covers all ports.
-    const accepts = ({ listener }: ServiceListener): boolean =>
-      virtualPort === 0 ? listener.port === 21 : hasSeveralPorts(listener) && acceptsPort(listener, virtualPort);
-    const marked = this.#byRealserver.get(destination) ?? [];
-    const found =
-      this.#byAddress.get(`${protocol} ${virtual}`)?.find(accepts) ??
-      marked.find(({ service, port }) => destinationPort === ((service.mode === 'nat' && port) || virtualPort));
-    return found?.service;
   }
 
   /** Whether the entry only passes the connection on to the old MASTER. */

@@ -11,7 +11,10 @@
 import { type ConnectionEntry, type ConnectionId, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { Reader, Writer } from './byte-cursor.ts';
 
-export type SyncedConnection = Omit<ConnectionEntry, 'protocol' | 'state' | 'isSynced' | 'expiresInSeconds'>;
+export type SyncedConnection = Omit<ConnectionEntry, 'protocol' | 'state' | 'isSynced' | 'expiresInSeconds'> & {
+  /** TCP by default. */
+  readonly protocol?: string;
+};
 
 export interface SyncEntry extends ConnectionId {
   readonly destination: string;
@@ -47,13 +50,15 @@ const CLOSED = 6;
  */
 const MAX_MESSAGE_BYTES = 1024;
 
-/** Encodes sync messages that make the kernel expire these TCP connections after one second, the shortest timeout. */
+/** Encodes sync messages that make the kernel expire these connections after one second, the shortest timeout. */
 export function encodeExpiryMessages(syncId: number, connections: readonly SyncedConnection[]): Uint8Array[] {
   // With the flag `inactive`, the kernel ignores an entry if it has since chosen another realserver for the connection.
-  const closed = { protocol: 'tcp', flags: SYNC_FLAGS.dr | SYNC_FLAGS.inactive, state: CLOSED, mark: 0 };
-  const entries = connections.map((connection) => ({
+  const closed = { flags: SYNC_FLAGS.dr | SYNC_FLAGS.inactive, mark: 0 };
+  const entries = connections.map(({ protocol = 'tcp', ...connection }) => ({
     ...connection,
     ...closed,
+    protocol,
+    state: protocol === 'tcp' ? CLOSED : 0,
     client: toKernelAddress(connection.client),
     virtual: toKernelAddress(connection.virtual),
     destination: toKernelAddress(connection.destination),

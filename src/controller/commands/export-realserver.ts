@@ -56,6 +56,11 @@ function renderScript(config: Config, name: string, os: RealserverOptions['os'])
 function requireUnmanaged(config: Config, name: string): RealserverConfig {
   const realserver = config.realservers.find((candidate) => candidate.name === name);
   if (realserver?.unmanaged) return realserver;
+  const isUsed = config.services.some(({ realservers }) => realservers.some((own) => own.name === name));
+  if (realserver !== undefined && !isUsed)
+    throw new Failure(EXIT.badInput, `realserver ${name} is in no service, so it gets no VIP and needs no script`, [
+      `add it to the \`realservers\` of a service; for a standby, write { name: ${name}, standby: true }`,
+    ]);
   if (realserver !== undefined)
     throw new Failure(EXIT.badInput, `realserver ${name} needs no script, because lvsctl apply configures it`, [
       `if its owner is to configure it, set realservers.${name}.managed to false`,

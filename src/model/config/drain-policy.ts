@@ -3,7 +3,9 @@
  * service lose its quorum. The scheduler rules are based on the kernel source (ip_vs_sh.c, ip_vs_mh.c, ip_vs_dh.c) and
  * were confirmed in tests.
  */
+
 import { getDestinationLabel } from '../destination-label.ts';
+import { hasRoleCheck } from './roles-and-standbys.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 
 /**
@@ -80,8 +82,9 @@ function findQuorumObjections(
   const [before, after] = [sumWeights(current), sumWeights(withWeights(current, weights))];
   const isLowered = after < before || (after === before && current.some((config) => weights.get(config.name) === 0));
   if (!isLowered || after >= quorum.weight) return [];
+  const advice = current.some(hasRoleCheck) ? '; first switch the role over to another realserver' : '';
   return [
-    `service ${name} would lose its quorum: the total weight would drop from ${before} to ${after}, but the quorum is ${quorum.weight}`,
+    `service ${name} would lose its quorum: the total weight would drop from ${before} to ${after}, but the quorum is ${quorum.weight}${advice}`,
   ];
 }
 

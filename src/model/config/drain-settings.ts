@@ -2,9 +2,11 @@
  * The settings that decide when a drain has ended, and that the IPVS table does not show. The agent reports them,
  * because the operator's topology can differ from the one that it runs.
  */
+
 import type { Config } from './config.ts';
 import { waitsForPersistentClients } from './drain-policy.ts';
 import { listFtpPorts } from './ftp-helper.ts';
+import { resetsConnections } from './roles-and-standbys.ts';
 
 export interface ConfiguredDrainSettings {
   /** Whether `conn_reuse_mode` is 0. */
@@ -49,6 +51,8 @@ export interface MergedDrainSettings {
   readonly sourceNat: ReadonlySet<string>;
   readonly ftp: ReadonlySet<string>;
   readonly persistent: ReadonlyMap<string, ServicePersistence>;
+  /** The services that reset connections. The realserver is not told, so it keeps their sockets. */
+  readonly resetting: ReadonlySet<string>;
 }
 
 /** A setting applies if the topology or any director has it, because each setting makes a drain wait for more. */
@@ -62,5 +66,6 @@ export function mergeDrainSettings(
     sourceNat: new Set(all.flatMap(({ sourceNat }) => sourceNat)),
     ftp: new Set(all.flatMap(({ ftp }) => ftp)),
     persistent: new Map(all.flatMap(({ persistent }) => persistent).map((item) => [item.service, item])),
+    resetting: new Set(config.services.filter(resetsConnections).map(({ name }) => name)),
   };
 }

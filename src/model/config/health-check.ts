@@ -8,7 +8,14 @@ import { fileCheck } from './checks/file.ts';
 import { httpCheck, httpsCheck } from './checks/http.ts';
 import { pingCheck } from './checks/ping.ts';
 import { scriptCheck } from './checks/script.ts';
-import { type CheckTarget, type CheckTiming, checkDefaults, target, targetSchema } from './checks/shared-keys.ts';
+import {
+  type CheckTarget,
+  type CheckTiming,
+  checkDefaults,
+  purpose,
+  target,
+  targetSchema,
+} from './checks/shared-keys.ts';
 import { smtpCheck } from './checks/smtp.ts';
 import { tcpCheck } from './checks/tcp.ts';
 import { udpCheck } from './checks/udp.ts';
@@ -35,13 +42,14 @@ type Options<Shape extends z.core.$ZodShape> = keyof Shape extends never ? unkno
 export type CheckKind = {
   [Kind in KindName]: { readonly kind: Kind } & Options<Kinds[Kind]['keys']['shape']>;
 }[KindName];
-export type CheckConfig = CheckKind & { readonly timing: CheckTiming; readonly target: CheckTarget };
+export type CheckConfig = CheckKind &
+  Stored<typeof purpose.shape> & { readonly timing: CheckTiming; readonly target: CheckTarget };
 
 export function getDefinition(kind: KindName): CheckDefinition<RecordParser<Keys>, object> {
   return CHECK_KINDS[kind] as never;
 }
 
-const sharedShape = { timing: z.object(checkDefaults.shape), target: targetSchema };
+const sharedShape = { timing: z.object(checkDefaults.shape), target: targetSchema, ...purpose.shape };
 const kindSchemas = Object.entries(CHECK_KINDS).map(([kind, { keys }]) =>
   z.object({ kind: z.literal(kind), ...keys.shape, ...sharedShape }),
 );

@@ -12,15 +12,15 @@ export function getTranslatedPort({ mode }: ServiceConfig, { port }: Destination
 
 /**
  * Finds a check that tests the port to which the listener's traffic goes. A check with its own destination, source or
- * mark is not used, because it might pass only with those settings.
+ * mark is not used, because it might pass only with those settings. Nor is a role check, which a working replica fails.
  */
 export function findListenerCheck(
   { checks, port: destinationPort }: DestinationConfig,
   listener: Listener,
   translatedPort: number | null,
 ): CheckConfig | undefined {
-  const usable = checks.filter(({ kind, target }) => {
-    const isPlain = target.address === null && target.from === null && target.mark === null;
+  const usable = checks.filter(({ kind, target, role }) => {
+    const isPlain = !role && target.address === null && target.from === null && target.mark === null;
     const testedPort = target.via === 'vip' ? target.port : (target.port ?? (destinationPort || null));
     const wanted = target.via === 'vip' || translatedPort === null ? listener : { port: translatedPort };
     const testsPort = testedPort === null ? !hasSeveralPorts(wanted) : acceptsPort(wanted, testedPort);

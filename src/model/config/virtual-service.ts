@@ -17,7 +17,7 @@ import { checkSchema } from './health-check.ts';
 import { listenerSchema } from './listen-address-schema.ts';
 import { persistence, type SchedulerName } from './schema/scheduler.ts';
 import { realserverEntry, sorryServer } from './schema/service-realservers.ts';
-import { onFail, service } from './schema/virtual-service.ts';
+import { failBack, onFail, service } from './schema/virtual-service.ts';
 
 const modeSchema = service.shape.mode;
 export type Mode = Infer<typeof modeSchema>;
@@ -33,6 +33,7 @@ const destinationSchema = z.object({
   port: z.nullable(portSchema),
   weight: weightSchema,
   ...realserverEntry.shape,
+  standby: z.optional(z.literal(true)),
   /**
    * The health checks of the service, followed by the realserver's own checks. The realserver is healthy only if all
    * checks pass.
@@ -77,7 +78,9 @@ const serviceFields = z.object({
   schedulerFallback: z.boolean(),
   persistence: z.nullable(z.object({ ...persistence.shape, netmask: integer(0, 128) })),
   realservers: z.array(destinationSchema),
-  onFail: z.object({ action: z.literal(['quiesce', 'remove']), ...onFail.shape }),
+  onFail: z.object({ action: z.literal(['quiesce', 'remove', 'reset']), ...onFail.shape }),
+  /** Set if, and only if, the service has standbys. */
+  failBack: z.optional(z.object(failBack.shape)),
   /**
    * The fail-open threshold, from 0 to 1. If this fraction of the healthy realservers fails at about the same time, the
    * health check itself is probably broken, so those realservers keep receiving traffic. The value 1 disables

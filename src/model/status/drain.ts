@@ -1,8 +1,7 @@
 /** Reads drains and remaining connections from an agent's state, and formats them for `lvsctl status`. */
 import { formatDestinationLabel } from '../destination-label.ts';
 import type { AgentState, DestinationState, OverrideState } from './agent-state.ts';
-import type { DirectorView } from './director-view.ts';
-import { listReadStates } from './director-view.ts';
+import { type DirectorView, listReadStates } from './director-view.ts';
 
 /**
  * The numbers of a realserver's entries in the IPVS connection table. `persistent` counts persistence templates. There
@@ -35,14 +34,17 @@ export function countConnections(
   };
 }
 
-/** Returns the realservers that have a non-zero weight in a service on one director, as `web1` and as `web1:80`. */
-export function findServingRealservers({ ipvs }: AgentState, service: string): Set<string> {
+/**
+ * Returns the realservers that count towards the quorum of a service on one director, as `web1` and as `web1:80`. They
+ * have a weight, or get one as soon as they are needed.
+ */
+export function findServingRealservers({ ipvs, policies }: AgentState, service: string): Set<string> {
+  const waiting = policies?.find(({ name }) => name === service)?.standbys?.waiting ?? [];
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
-  return new Set(
-    found.flatMap(({ name, port, weight }) =>
-      name !== null && weight > 0 ? [name, formatDestinationLabel({ realserver: name, port })] : [],
-    ),
+  const weighted = found.flatMap(({ name, port, weight }) =>
+    name !== null && weight > 0 ? [name, formatDestinationLabel({ realserver: name, port })] : [],
   );
+  return new Set([...weighted, ...waiting]);
 }
 
 /**

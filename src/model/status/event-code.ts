@@ -56,6 +56,10 @@ export const EVENT_CODES = {
     'Fail-open ended for a service. Health checks decide again which of its realservers get traffic.',
   'check.quorum_lost': "The weight of a service's healthy realservers fell below its quorum.",
   'check.quorum_regained': 'A service reached its quorum again.',
+  'check.role_gained': 'A realserver now passes a role check.',
+  'check.role_lost': 'A realserver does not pass a role check. This is no fault.',
+  'check.standbys_started': "A service's standbys now get traffic.",
+  'check.standbys_ended': "A service's standbys no longer get traffic.",
   'check.sorry_started': "A service's traffic now goes to its sorry server.",
   'check.sorry_ended': "A service's traffic no longer goes to its sorry server.",
   'check.vip_path_failed': 'A problem on the director prevents a `via: vip` check from running.',
@@ -77,6 +81,8 @@ export const EVENT_CODES = {
     'The firewall rules for blocked clients could not be installed or removed. The agent will retry.',
   'ipvs.blocks_restored':
     'The agent restored the rules for blocked clients after another program removed or changed them.',
+  'ipvs.connections_reset':
+    'The agent ended the connections of a realserver in one service, because `on_fail` or `fail_back` says `reset`.',
   'ipvs.drained_removed': 'Entries were removed from the IPVS table after their drain finished or timed out.',
   'ipvs.expire_failed':
     'The agent could not remove old entries from the IPVS connection table, before a hand-over, at a change of mode or after a block.',

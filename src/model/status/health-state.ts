@@ -9,7 +9,10 @@ export const checkState = z.object({
   port: z.number().int().optional(),
   /** A readable description of the health check, such as `http 10.77.1.21:80 /index.html`. */
   check: z.string(),
-  verdict: openEnum(['up', 'down', 'unknown']),
+  /** A role check is never `down`. If it fails, its verdict is `no-role`. */
+  verdict: openEnum(['up', 'down', 'unknown', 'no-role']),
+  /** Present for a check with `role: true`. */
+  role: z.literal(true).optional(),
   since: z.number(),
   /** When the last probe with a result started. null if none has run yet. Absent before release 0.8.0. */
   ranAt: z.number().nullable().optional(),
@@ -31,8 +34,8 @@ export const checkState = z.object({
 });
 
 /**
- * The parts of a service's state that depend on the health of its realservers: quorum, sorry server, fail-open and slow
- * start.
+ * The parts of a service's state that depend on the health of its realservers: quorum, standbys, sorry server, fail-open
+ * and slow start.
  */
 export const policyState = z.object({
   /** The service name. */
@@ -40,13 +43,25 @@ export const policyState = z.object({
   quorum: z.object({
     state: openEnum(['up', 'down', 'unknown']),
     since: z.number(),
-    /** Total weight of healthy realservers. Drained realservers count as 0. */
+    /** Total weight of healthy realservers. Standbys count, and drained realservers do not. */
     alive: z.number().int(),
     /** Total weight of realservers that have no check result yet. */
     undecided: z.number().int(),
     needed: z.number().int(),
     hysteresis: z.number().int(),
   }),
+  /** Present if the service has standbys. */
+  standbys: z
+    .object({
+      realservers: z.array(z.string()),
+      /** Since when the standbys serve, or null while they wait. */
+      since: z.number().nullable(),
+      /** When the traffic returns to the other realservers. null unless they have their quorum again. */
+      failBackAt: z.number().nullable(),
+      /** The healthy realservers that wait: standbys, or the others until the fail-back. */
+      waiting: z.array(z.string()),
+    })
+    .optional(),
   /**
    * The state of the sorry server: serving in place of the realservers (`serves`), on standby (`ready`), or `down`.
    * null if the service has no sorry server.

@@ -164,6 +164,7 @@ const POLICY: readonly Row<PolicyState>[] = [
   ['gauge', 'lvs_service_needed_weight', 'Total weight that the service needs for its quorum.', ({ quorum }) => quorum.needed],
   ['gauge', 'lvs_service_fail_open', 'Number of realservers that fail their checks but still get traffic because of fail-open.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
   ['gauge', 'lvs_service_rising', 'Number of realservers whose weight is still rising gradually (slow start).', ({ rising }) => rising.length],
+  ['gauge', 'lvs_service_standbys_serve', '1 if standbys get the traffic of the service, otherwise 0.', ({ standbys }) => Number(standbys?.since != null)],
   ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];
 
@@ -245,6 +246,11 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
       ? []
       : buildStateSamples(VERDICTS, combineVerdicts(all), 'verdict', buildRealserverLabels(all[0])),
   );
+  const roles = [...realservers.values()].flatMap((all) => {
+    const own = all.filter(({ role }) => role);
+    const value = Number(own.every(({ verdict }) => verdict === 'up'));
+    return own[0] === undefined ? [] : [{ labels: buildRealserverLabels(own[0]), value }];
+  });
   const buildSamples = (read: (check: CheckState) => number | undefined): Sample[] =>
     checks.flatMap((item) => {
       const value = read(item);
@@ -256,9 +262,10 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   return [
     gauge(
       'lvs_realserver_verdict',
-      '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver.',
+      '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver. A failed role check does not count.',
       verdicts,
     ),
+    gauge('lvs_realserver_role', '1 if the realserver passes the role checks of the service, otherwise 0.', roles),
     gauge(
       'lvs_check_falls',
       'Number of recent failures of a health check that keeps changing between up and down (flapping).',

@@ -1,14 +1,17 @@
 /**
- * Formats alarms and notes about quorum, sorry servers, fail-open and slow start, which explain the weights in the IPVS
+ * Formats alarms and notes about quorum, standbys, sorry servers, fail-open and slow start, which explain the weights in the IPVS
  * table.
  */
 
+import { abbreviateNames } from '../repeated-lines.ts';
 import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
+import { listRoleHolders } from './roles-and-standbys.ts';
 
 /** Returns one alarm for each problem of the service. */
-export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyState): string[] {
-  const alarms: string[] = [];
+export function formatPolicyAlarms(policy: PolicyState): string[] {
+  const { name, quorum, sorry, failOpen } = policy;
+  const alarms = formatStandbyAlarm(policy);
   if (quorum.state === 'down') {
     const { alive, needed, since } = quorum;
     const weights = `the weight of its healthy realservers is ${alive}, but ${needed} is required`;
@@ -27,17 +30,43 @@ export function formatPolicyAlarms({ name, quorum, sorry, failOpen }: PolicyStat
   return alarms;
 }
 
+export function formatStandbyAlarm({ name, standbys }: PolicyState): string[] {
+  if (standbys?.since == null) return [];
+  const { since, failBackAt } = standbys;
+  const outlook =
+    failBackAt === null
+      ? ', because too few of its other realservers can serve'
+      : `; the traffic returns at ${formatUtcTime(failBackAt)} UTC`;
+  return [`the standbys of service ${name} have served since ${formatUtcTime(since)} UTC${outlook}`];
+}
+
 const SORRY_SERVER_SUFFIXES: Readonly<Record<string, string>> = {
   serves: '; traffic goes to the sorry server',
   down: '; the sorry server is also down',
 };
 
 /** Returns notes about conditions that affect the IPVS table but are not problems, such as slow start. */
-export function formatPolicyNotes({ policies = [], waiting = [] }: AgentState): string[] {
+export function formatPolicyNotes({ checks, policies = [], waiting = [] }: AgentState): string[] {
   return [
+    ...formatRoleNotes(checks),
+    ...policies.flatMap(formatStandbyNote),
     ...policies.flatMap(formatSlowStartNotes),
     ...waiting.map((name) => `service ${name} is inactive until this director becomes MASTER (only_when_master)`),
   ];
+}
+
+function formatRoleNotes(checks: AgentState['checks']): string[] {
+  const services = new Set(checks.flatMap(({ role, service }) => (role ? service : [])));
+  const relevant = checks.filter(({ service }) => services.has(service));
+  return [...Map.groupBy(relevant, ({ service }) => service)].map(
+    ([service, own]) =>
+      `the role of service ${service} is on ${abbreviateNames(listRoleHolders(own) ?? []) || 'no realserver'}`,
+  );
+}
+
+function formatStandbyNote({ name, standbys }: PolicyState): string[] {
+  if (standbys?.since !== null || standbys.waiting.length === 0) return [];
+  return [`on standby for service ${name}: ${abbreviateNames(standbys.waiting)}`];
 }
 
 function formatSlowStartNotes({ name, rising }: PolicyState): string[] {

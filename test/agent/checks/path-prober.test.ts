@@ -7,7 +7,7 @@ import { storedConfig } from '../stored-config-fixture.ts';
 const stored = storedConfig(renderLargeTopology(5));
 
 /** @param isLost - gets a probe through IPVS, and the number of probes that run with it */
-async function probe(isLost, selection = {}) {
+async function probe(isLost, selection = {}, { config = stored, lacksRole = false, isOpen = true } = {}) {
   let running = 0;
   const createProbe = (spec) => async () => {
     running += 1;
@@ -15,7 +15,7 @@ async function probe(isLost, selection = {}) {
     const others = running - 1;
     await new Promise(setImmediate);
     running -= 1;
-    if (spec.path === undefined) return { ok: true };
+    if (spec.path === undefined) return { ok: isOpen, error: 'refused' };
     return isLost(spec, others) ? { ok: false, isTimeout: true, error: 'timed out' } : { ok: true };
   };
   const paths = { reserve: async () => ({ mark: 1, from: null, release: async () => null }) };
@@ -24,10 +24,10 @@ async function probe(isLost, selection = {}) {
     sysctls: { read: () => '1' },
     temporarySysctls: { runWith: (_values, work) => work() },
     withProbePaths: (_specs, work) => work(paths),
-    isDown: () => false,
+    getFailures: () => ({ isDown: false, lacksRole }),
     createProbe,
   });
-  const results = await prober.run(stored, selection);
+  const results = await prober.run(config, selection);
   const failed = results.filter(({ outcome }) => outcome !== 'passed');
   return { results, failed: failed.map((own) => `${own.service} ${own.realserver} ${own.outcome}`) };
 }
@@ -61,4 +61,15 @@ it('probes only the listed paths', async () => {
   ];
   const { results } = await probe(() => false, { services: ['s1', 's2'], realservers: ['r1', 'r2', 'r3'], paths });
   expect(results.map((own) => `${own.service} ${own.realserver}`)).toEqual(['s1 r1', 's2 r2', 's2 r3']);
+});
+
+it.each([
+  [false, 'skipped'],
+  [true, 'timeout'],
+])('judges a realserver without the role by its own port (open: %s)', async (isOpen, outcome) => {
+  const config = storedConfig(renderLargeTopology(1));
+  for (const own of config.config.services[0].realservers)
+    own.checks = own.checks.map((check) => ({ ...check, role: true }));
+  const { results } = await probe(() => true, {}, { config, lacksRole: true, isOpen });
+  expect([...new Set(results.map((own) => own.outcome))]).toEqual([outcome]);
 });

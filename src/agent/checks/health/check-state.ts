@@ -42,6 +42,8 @@ export interface CheckState {
   readonly verdict: HealthStatus;
   /** Set if the realserver gets traffic while the status is `unknown` (`start: up`). */
   readonly startsUp?: true;
+  /** Set for a role check, whose gain is as urgent as its loss. */
+  readonly isRole?: true;
   /** Set if the first result replaces the initial status, whatever `retries` and `rise` say. */
   readonly isProvisional?: true;
   /** When the status last changed. */
@@ -116,11 +118,12 @@ export function updateCheckState(
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;
   if (contraryResults < countResultsNeeded(state, timing, result, useDamping)) {
-    // After a failure, the next probe runs after the retry delay. After a success, it runs at the normal interval.
-    return { ...updated, contraryResults, nextMs: result.ok ? regularMs : endedMs + timing.retryDelayMs };
+    const retryMs = endedMs + timing.retryDelayMs;
+    const riseMs = state.isRole ? Math.min(regularMs, retryMs) : regularMs;
+    return { ...updated, contraryResults, nextMs: result.ok ? riseMs : retryMs };
   }
   const lastError = result.ok ? null : result.error;
-  const falls = result.ok ? state.falls : nextFlapCount(state.falls, endedMs - state.sinceMs);
+  const falls = result.ok || state.isRole ? state.falls : nextFlapCount(state.falls, endedMs - state.sinceMs);
   return { ...updated, verdict: result.ok ? 'up' : 'down', sinceMs: endedMs, contraryResults: 0, lastError, falls };
 }
 

@@ -123,6 +123,18 @@ function keepRequest(check: CheckConfig, { address }: DestinationConfig, port: n
 export function listDirectProbes(config: Config, self: string, planned: PlannedPathProbe): ProbeSpec[] {
   const services = [{ ...planned.service, realservers: [planned.destination], sorry: null }];
   return [...buildProbePlan({ ...config, services }, self).probes.values()].filter(
-    ({ path, check }) => path === undefined && check.kind !== 'script' && check.kind !== 'file',
+    ({ path, check }) => path === undefined && !check.role && check.kind !== 'script' && check.kind !== 'file',
   );
+}
+
+/** Returns a probe that connects to the realserver's own address, if no ordinary check tests the port. */
+export function planDirectConnect({
+  service,
+  destination,
+  listener,
+  realserverPort,
+}: PlannedPathProbe): ProbeSpec | undefined {
+  if (findListenerCheck(destination, listener, getTranslatedPort(service, destination))) return undefined;
+  const check: CheckConfig = { kind: 'tcp', timing: CONNECT_TIMING, target: { ...THROUGH_VIP, via: 'rip' } };
+  return { key: 'direct', check, address: destination.address, port: realserverPort, timing: CONNECT_TIMING };
 }

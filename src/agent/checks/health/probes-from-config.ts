@@ -173,3 +173,9 @@ function describeRequest({ check, address, port }: ProbeSpec): string {
   const endpoint = port === 0 ? address : formatEndpoint(address, port);
   return describeCheck(check, endpoint);
 }
+
+/** Splits the keys of a destination's probes into those of its ordinary checks and those of its role checks. */
+export function splitRoleProbes({ probes }: ProbePlan, keys: readonly string[]) {
+  const isRole = (key: string): boolean => probes.get(key)?.check.role === true;
+  return { ordinary: keys.filter((key) => !isRole(key)), roles: keys.filter(isRole) };
+}

@@ -22,6 +22,7 @@ export function renameRealservers(health: ServiceHealth, newNames: Renames['real
   const { up, failedAtMs, open } = health.failOpen;
   return {
     ...health,
+    waiting: renameSet(health.waiting),
     servingSince: renameKeys(health.servingSince),
     failOpen: {
       up: renameSet(up),

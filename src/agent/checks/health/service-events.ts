@@ -1,4 +1,4 @@
-/** Describes changes of a service's health (fail-open, quorum, sorry server) as event messages. Does no I/O. */
+/** Describes changes of a service's health (fail-open, quorum, standbys, sorry server) as event messages. Does no I/O. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { abbreviateNames, mergeRepeats } from '../../../model/repeated-lines.ts';
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
@@ -10,6 +10,8 @@ export interface ServiceChange {
     | 'check.fail_open_ended'
     | 'check.quorum_lost'
     | 'check.quorum_regained'
+    | 'check.standbys_started'
+    | 'check.standbys_ended'
     | 'check.sorry_started'
     | 'check.sorry_ended';
   readonly level: 'warning' | 'notice';
@@ -39,19 +41,24 @@ export function listServiceChanges(
   }
   if (wasOpen !== null && isOpen === null)
     report('notice', 'check.fail_open_ended', `${name} left fail-open: ${describeFailOpenEnd(now)}`);
-  if (before.quorum !== now.quorum && now.quorum !== 'unknown') {
-    // Having quorum at start-up is normal and is not reported.
-    if (now.quorum === 'down')
-      report('warning', 'check.quorum_lost', `${name} lost quorum: ${describeQuorum(service, now)}`);
-    else if (before.quorum === 'down')
-      report('notice', 'check.quorum_regained', `${name} regained quorum: ${describeQuorum(service, now)}`);
+  if (before.quorum !== 'down' && now.quorum === 'down')
+    report('warning', 'check.quorum_lost', `${name} lost quorum: ${describeQuorum(service, now)}`);
+  // Having quorum at start-up is normal and is not reported.
+  if (before.quorum === 'down' && now.quorum === 'up')
+    report('notice', 'check.quorum_regained', `${name} regained quorum: ${describeQuorum(service, now)}`);
+  for (const [code, target, serves] of FALLBACKS) {
+    if (!serves(before) && serves(now))
+      report('warning', `check.${code}_started`, `${name}: traffic now goes to ${target}`);
+    if (serves(before) && !serves(now))
+      report('notice', `check.${code}_ended`, `${name}: traffic no longer goes to ${target}`);
   }
-  if (!before.isSorryActive && now.isSorryActive)
-    report('warning', 'check.sorry_started', `${name}: traffic now goes to the sorry server`);
-  if (before.isSorryActive && !now.isSorryActive)
-    report('notice', 'check.sorry_ended', `${name}: traffic no longer goes to the sorry server`);
   return changes;
 }
+
+const FALLBACKS = [
+  ['standbys', 'the standbys', ({ standbys }: ServiceHealth): boolean => standbys !== null],
+  ['sorry', 'the sorry server', ({ isSorryActive }: ServiceHealth): boolean => isSorryActive],
+] as const;
 
 /** Merges the changes that many services have in common, for the log. */
 export function summarizeServiceChanges(changes: readonly ServiceChange[]): ServiceChange[] {

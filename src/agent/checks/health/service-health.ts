@@ -1,13 +1,15 @@
 /**
- * Derives the health of a service from the status of its realservers. The result covers fail-open, quorum, whether the
- * sorry server is active, and when each realserver started serving (for slow start). Does no I/O: each update returns
- * the next state. All times are milliseconds on one monotonic clock.
+ * Derives the health of a service from the status of its realservers. The normal realservers serve first, then the
+ * standbys, and then the sorry server or fail-open. Does no I/O: each update returns the next state. All times are
+ * milliseconds on one monotonic clock.
  */
+
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, updateFailOpen } from './fail-open.ts';
 import { type Quorum, updateQuorum } from './quorum.ts';
 import type { HealthyWeight } from './service-tracker.ts';
+import { type ServingStandbys, updateStandbys } from './standbys.ts';
 
 export interface ServiceHealth {
   /** The quorum according to the health checks. Notify commands, events and the reported state follow this value. */
@@ -21,6 +23,10 @@ export interface ServiceHealth {
    */
   readonly healthyWeight: HealthyWeight;
   readonly failOpen: FailOpenState;
+  /** null unless standbys serve. */
+  readonly standbys: ServingStandbys | null;
+  /** The realservers that could serve, but wait: the standbys, or the normal ones until the fail-back. */
+  readonly waiting: ReadonlySet<string>;
   /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
   /** The realservers that receive connections, each with the time at which it started to receive them. */
@@ -30,7 +36,11 @@ export interface ServiceHealth {
 /** The state of one realserver, as input for computing the health of its service. */
 export interface ServiceMember {
   readonly name: string;
+  /** The result of the ordinary checks. */
   readonly verdict: HealthStatus;
+  /** The result of the role checks, if it has any. */
+  readonly role?: HealthStatus;
+  readonly isStandby?: true;
   /**
    * True if the realserver is assumed to be down because it had weight 0 in the kernel when the agent started. No check
    * has confirmed this yet.
@@ -58,7 +68,11 @@ export interface ServiceRules {
   /** Whether a realserver serves before its first check result. */
   readonly startsUp: boolean;
   readonly hasSorry: boolean;
+  /** Absent if the service has no standbys. */
+  readonly failBackAfterMs?: number | undefined;
 }
+
+const NOBODY: ReadonlySet<string> = new Set();
 
 /** Returns the initial health state of a service, before the first update. */
 export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
@@ -68,6 +82,8 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
     quorumSinceMs: nowMs,
     healthyWeight: { alive: 0, undecided: 0 },
     failOpen: INITIAL_FAIL_OPEN_STATE,
+    standbys: null,
+    waiting: NOBODY,
     isSorryActive: false,
     servingSince: new Map(),
     ...adopted,
@@ -86,10 +102,12 @@ export function updateServiceHealth(
   sorry: HealthStatus,
   nowMs: number,
 ): ServiceHealth {
-  const undrained = members.filter(({ weight }) => weight > 0);
-  const candidates = undrained.filter(({ isDeliberate }) => !isDeliberate);
-  const failOpen = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
-  const isUp = ({ verdict }: ServiceMember): boolean => verdict === 'up' || (verdict === 'unknown' && rules.startsUp);
+  const undrained = listEligible(members);
+  const isUp = (member: ServiceMember): boolean =>
+    hasRole(member) && (member.verdict === 'up' || (member.verdict === 'unknown' && rules.startsUp));
+  const candidates = undrained.filter((member) => hasRole(member) && !member.isDeliberate);
+  const opened = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
+  const failOpen = opened.open && standbysSuffice(rules, undrained, isUp) ? { ...opened, open: null } : opened;
   const isServing = (member: ServiceMember): boolean => isUp(member) || isKeptByFailOpen({ failOpen }, member.name);
   // After an agent restart during fail-open, the weights in the kernel make dead realservers look up. A lost quorum is
   // therefore regained only through probes that have passed.
@@ -102,7 +120,8 @@ export function updateServiceHealth(
   // fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && servingQuorum === 'down' && canServe;
-  const serving = isSorryActive ? [] : undrained.filter(isServing);
+  const { standbys, waiting } = takeTurns(before, rules, undrained, { isUp, isServing }, nowMs);
+  const serving = isSorryActive ? [] : undrained.filter((member) => isServing(member) && !waiting.has(member.name));
   // Skip slow start for a realserver that stays in service despite failing checks (fail-open). The check is then
   // assumed to be at fault, so the realserver needs no time to warm up.
   const getServingSince = ({ name }: ServiceMember): number =>
@@ -113,12 +132,59 @@ export function updateServiceHealth(
     quorumSinceMs: quorum === before.quorum ? before.quorumSinceMs : nowMs,
     healthyWeight,
     failOpen,
+    standbys,
+    waiting,
     isSorryActive,
     servingSince: new Map(serving.map((member) => [member.name, getServingSince(member)])),
   };
 }
 
-function sumWeights(members: readonly ServiceMember[], isAlive: (member: ServiceMember) => boolean): HealthyWeight {
+/** Leaves out the realservers that must get no traffic, whatever their health: drained ones, and those without the role. */
+export function listEligible(members: readonly ServiceMember[]): ServiceMember[] {
+  return members.filter(({ weight, role }) => weight > 0 && role !== 'down');
+}
+
+export function hasRole({ role = 'up' }: ServiceMember): boolean {
+  return role === 'up';
+}
+
+type MemberTest = (member: ServiceMember) => boolean;
+
+/**
+ * Whether the standbys make fail-open needless. Normal realservers that are recovering count as up, so that the traffic
+ * does not move to a standby just because a repaired check has reached it first.
+ */
+function standbysSuffice({ quorum }: ServiceRules, members: readonly ServiceMember[], isUp: MemberTest): boolean {
+  const normal = sumWeights(members, (member) => !member.isStandby && (isUp(member) || member.isRecovering));
+  return normal.alive < quorum.weight && sumWeights(members, isUp).alive >= quorum.weight;
+}
+
+function takeTurns(
+  before: ServiceHealth,
+  { quorum, failBackAfterMs }: ServiceRules,
+  members: readonly ServiceMember[],
+  { isUp, isServing }: { readonly isUp: MemberTest; readonly isServing: MemberTest },
+  nowMs: number,
+): Pick<ServiceHealth, 'standbys' | 'waiting'> {
+  if (failBackAfterMs === undefined) return { standbys: null, waiting: NOBODY };
+  const isInterim = ({ name, isStandby }: ServiceMember): boolean => isStandby || before.servingSince.has(name);
+  const inputs = {
+    needed: quorum.weight,
+    failBackAfterMs,
+    normal: sumWeights(
+      members.filter(({ isStandby }) => !isStandby),
+      isServing,
+    ),
+    hasStandby: members.some((member) => member.isStandby && isServing(member)),
+    interimWeight: sumWeights(members.filter(isInterim), isUp).alive,
+  };
+  const standbys = updateStandbys(before.standbys, inputs, nowMs);
+  const waits = (member: ServiceMember): boolean =>
+    standbys === null ? member.isStandby === true : standbys.failBackMs !== null && !isInterim(member);
+  return { standbys, waiting: new Set(members.filter((own) => isServing(own) && waits(own)).map(({ name }) => name)) };
+}
+
+function sumWeights(members: readonly ServiceMember[], isAlive: MemberTest): HealthyWeight {
   const sum = (some: readonly ServiceMember[]): number => some.reduce((total, { weight }) => total + weight, 0);
   const isUndecided = ({ verdict, isPresumed }: ServiceMember): boolean => verdict !== 'down' || isPresumed;
   return {

@@ -1,6 +1,7 @@
 /** Rates how well this director can serve one service, so that it can be compared with its peers. Does no I/O. */
+
 import { updateQuorum } from './quorum.ts';
-import type { ServiceHealth, ServiceMember, ServiceRules } from './service-health.ts';
+import { hasRole, listEligible, type ServiceHealth, type ServiceMember, type ServiceRules } from './service-health.ts';
 
 export interface ServiceRating {
   /**
@@ -13,6 +14,8 @@ export interface ServiceRating {
   /** Whether the quorum is confirmed, and at least half of the undrained realservers are up. */
   readonly isWell: boolean;
   readonly isFailOpen: boolean;
+  /** Whether standbys serve because normal realservers fail their checks here. */
+  readonly needsStandbys: boolean;
   /** The name and the error of one undrained realserver that fails a check. */
   readonly failure: string | null;
   /** Whether the quorum is lost even with the realservers that fail-open keeps in service. */
@@ -25,18 +28,20 @@ export const INACTIVE_RATING: ServiceRating = {
   quorum: 'inactive',
   isWell: false,
   isFailOpen: false,
+  needsStandbys: false,
   failure: null,
   isEmpty: false,
   windowMs: 0,
 };
 
 export function rateService(
-  { failOpen, quorum, servingQuorum }: ServiceHealth,
+  { failOpen, quorum, servingQuorum, standbys }: ServiceHealth,
   rules: Pick<ServiceRules, 'quorum' | 'failOpen'>,
   members: readonly ServiceMember[],
 ): ServiceRating {
-  const undrained = members.filter(({ weight }) => weight > 0);
-  const passing = undrained.filter(({ verdict, isPresumedUp }) => verdict === 'up' && !isPresumedUp);
+  const undrained = listEligible(members).filter(({ isStandby }) => !isStandby || standbys !== null);
+  const up = undrained.filter((member) => member.verdict === 'up' && hasRole(member));
+  const passing = up.filter(({ isPresumedUp }) => !isPresumedUp);
   const hasQuorum = (some: readonly ServiceMember[]): boolean => {
     const alive = some.reduce((sum, { weight }) => sum + weight, 0);
     return updateQuorum(quorum, { alive, undecided: 0 }, rules.quorum) === 'up';
@@ -46,12 +51,18 @@ export function rateService(
   const rated = quorum === 'down' ? ifLost : hasQuorum(passing) ? 'confirmed' : 'unconfirmed';
   const isFailOpen = failOpen.open !== null;
   const failing = undrained.find(({ error }) => error !== null);
+  const needsStandbys = standbys?.failBackMs === null && members.some(isFailingNormal);
   return {
     quorum: rated,
     failure: failing === undefined ? null : `${failing.name}: ${failing.error}`,
-    isWell: rated === 'confirmed' && !isFailOpen && 2 * failOpen.up.size >= undrained.length,
+    isWell: rated === 'confirmed' && !isFailOpen && !needsStandbys && 2 * up.length >= undrained.length,
     isFailOpen,
+    needsStandbys,
     isEmpty: servingQuorum === 'down',
     windowMs: rules.failOpen.windowMs,
   };
+}
+
+function isFailingNormal({ isStandby, weight, error, role }: ServiceMember): boolean {
+  return !isStandby && weight > 0 && (error !== null || role === 'down');
 }

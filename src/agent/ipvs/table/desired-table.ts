@@ -38,6 +38,8 @@ export interface DesiredService {
    * remove`).
    */
   readonly removed: readonly IpvsDestination[];
+  /** Those of `destinations` that must have no connections (`reset`). Absent if there are none. */
+  readonly resets?: readonly IpvsDestination[];
   /**
    * True for a fwmark service that receives UDP traffic. This field is needed because the ID of a fwmark service does
    * not show the protocol.
@@ -56,6 +58,10 @@ export interface RealserverHealth {
   readonly forMs: number;
   /** The weight set by a check (`sets_weight`), or null to use the configured weight. */
   readonly weight?: number | null;
+  /** Whether a probe has failed. After a restart, a realserver with weight 0 is down without that. */
+  readonly hasFailed?: boolean;
+  /** Whether a role check is not up. */
+  readonly lacksRole?: boolean;
 }
 
 /** Service-wide decisions that affect the weights of the realservers. */
@@ -66,6 +72,10 @@ export interface ServicePolicy {
   readonly servedMs: (realserver: string) => number;
   /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
+  /** Whether the realserver could serve, but waits as a standby or for the fail-back. */
+  readonly isWaiting: (realserver: string) => boolean;
+  /** Whether the service has its quorum without standbys. */
+  readonly hasFailedBack: boolean;
 }
 
 /** Health and policies identify a destination by its label (see destination-label.ts), and overrides by its name. */
@@ -89,11 +99,11 @@ export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: Tabl
 
 /**
  * Whether the desired state of a service can change through the passing of time alone. That is the case during slow
- * start, and while a delayed removal is pending.
+ * start, and while a delayed removal or reset is pending.
  */
 export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: TableInputs): boolean {
   const { slowStartMs, onFail, realservers } = service;
-  const waitMs = onFail.action === 'remove' ? onFail.afterMs : 0;
+  const waitMs = onFail.action === 'quiesce' ? 0 : onFail.afterMs;
   const { servedMs } = policy?.(service.name) ?? DEFAULT_POLICY;
   const labels = realservers.map((destination) => getDestinationLabel(service, destination));
   return labels.some(
@@ -123,19 +133,23 @@ function toServiceId({ protocol, address, port }: Listener): ServiceId {
   return { kind: 'address', protocol, address, port };
 }
 
-const DEFAULT_POLICY: ServicePolicy = {
+export const DEFAULT_POLICY: ServicePolicy = {
   isFailOpen: () => false,
   servedMs: () => Number.POSITIVE_INFINITY,
   isSorryActive: false,
+  isWaiting: () => false,
+  hasFailedBack: false,
 };
 
 function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number, inputs: TableInputs): DesiredService {
   const policy = inputs.policy?.(service.name) ?? DEFAULT_POLICY;
+  const entries = buildRealserverEntries(service, id, port, inputs, policy);
   const { destinations, removed } = addSorryServer(
-    buildRealserverEntries(service, id, port, inputs, policy),
+    entries,
     buildSorryDestinations(service, port, toIpvsTunnel(service)),
     policy.isSorryActive ? 'active' : keepsSorryServer(service) ? 'kept' : 'absent',
   );
+  const resets = entries.resets.filter((own) => destinations.includes(own));
   return {
     name: service.name,
     service: toIpvsService(service, id),
@@ -146,6 +160,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
         hashWeights: listHashWeights(service, port, inputs),
       }),
     removed,
+    ...(resets.length > 0 && { resets }),
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
@@ -166,18 +181,20 @@ function buildRealserverEntries(
   port: number,
   inputs: TableInputs,
   policy: ServicePolicy,
-): DestinationLists {
+): DestinationLists & { readonly resets: readonly IpvsDestination[] } {
   const destinations: IpvsDestination[] = [];
   const removed: IpvsDestination[] = [];
+  const resets: IpvsDestination[] = [];
   const isSticky = hasStickyClients(service, id);
   for (const destination of service.realservers) {
     if (destination.unused) continue;
     const weight = computeWeight(service, destination, inputs, policy, isSticky);
     if (weight === 'leaving') continue;
-    const list = weight === 'removed' ? removed : destinations;
-    list.push(toIpvsDestination(service, destination, port, weight === 'removed' ? 0 : weight));
+    const entry = toIpvsDestination(service, destination, port, typeof weight === 'number' ? weight : 0);
+    (weight === 'removed' ? removed : destinations).push(entry);
+    if (weight === 'reset') resets.push(entry);
   }
-  return { destinations, removed };
+  return { destinations, removed, resets };
 }
 
 /** Without `listen`, the marked packets can have any protocol. */
@@ -220,28 +237,44 @@ function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
 /**
  * Returns the weight of a destination, or how it leaves the table.
  * @param isSticky - see {@link hasStickyClients}
- * @returns `removed` to delete it immediately; `leaving` to set weight 0 and delete it when its connections have ended
+ * @returns `removed` to delete it immediately; `leaving` to set weight 0 and delete it when its connections have
+ * ended; `reset` to set weight 0 and end its connections
  */
 function computeWeight(
   service: ServiceConfig,
   destination: DestinationConfig,
   { getHealth, overrides, wallMs }: TableInputs,
-  { isFailOpen, servedMs, isSorryActive }: ServicePolicy,
+  policy: ServicePolicy,
   isSticky: boolean,
-): number | 'removed' | 'leaving' {
-  const { weight: configured } = destination;
+): number | 'removed' | 'leaving' | 'reset' {
   const name = getDestinationLabel(service, destination);
-  const { verdict, forMs, weight } = getHealth(service.name, name);
+  const health = getHealth(service.name, name);
+  const { verdict, weight, lacksRole } = health;
   const overrideWeight = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
-  const isAlive = verdict === 'up' || (verdict === 'unknown' && service.start === 'up') || isFailOpen(name);
-  const { action, afterMs } = service.onFail;
-  const shouldRemove = verdict === 'down' && (action === 'remove' ? forMs >= afterMs : isSticky);
+  const startsUp = verdict === 'unknown' && service.start === 'up' && !lacksRole;
+  const isAlive = verdict === 'up' || startsUp || policy.isFailOpen(name);
+  const action = isAlive ? undefined : chooseFailAction(service, health, isSticky, overrideWeight === 0);
+  if (action !== undefined) return action;
+  if (destination.standby && policy.hasFailedBack && service.failBack?.connections === 'reset') return 'reset';
+  if (policy.isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
+  if (!isAlive || policy.isWaiting(name)) return 0;
+  return (
+    overrideWeight ?? computeRampedWeight(weight ?? destination.weight, policy.servedMs(name), service.slowStartMs)
+  );
+}
+
+function chooseFailAction(
+  { onFail: { action, afterMs } }: ServiceConfig,
+  { verdict, forMs, hasFailed }: RealserverHealth,
+  isSticky: boolean,
+  isDrained: boolean,
+): 'removed' | 'reset' | undefined {
+  if (verdict !== 'down') return undefined;
+  if (action === 'reset') return hasFailed && forMs >= afterMs ? 'reset' : undefined;
   // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
   // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
-  if (!isAlive && shouldRemove && (overrideWeight !== 0 || isSticky)) return 'removed';
-  if (isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
-  if (!isAlive) return 0;
-  return overrideWeight ?? computeRampedWeight(weight ?? configured, servedMs(name), service.slowStartMs);
+  const isDue = action === 'remove' ? forMs >= afterMs : isSticky;
+  return isDue && (!isDrained || isSticky) ? 'removed' : undefined;
 }
 
 /**

@@ -12,8 +12,9 @@ import type { DesiredService } from './desired-table.ts';
 
 /**
  * Whether any connection entry still points to a realserver with weight 0. Failed realservers that `on_fail: remove` is
- * about to delete are ignored, because their connections should be kept in case they recover. UDP is also ignored,
- * because it has no handshake at which the kernel could choose a new realserver.
+ * about to delete are ignored, because their connections should be kept in case they recover. So are those whose
+ * connections are about to be reset. UDP is also ignored, because it has no handshake at which the kernel could choose
+ * a new realserver.
  * @param isOwned - whether the agent manages the service with this {@link serviceKey}
  */
 export function hasEntriesAtZeroWeight(
@@ -23,7 +24,9 @@ export function hasEntriesAtZeroWeight(
 ): boolean {
   const removed = new Set(
     desired.flatMap((service) =>
-      service.removed.map((destination) => `${serviceKey(service.service.id)} ${destinationKey(destination)}`),
+      [...service.removed, ...(service.resets ?? [])].map(
+        (destination) => `${serviceKey(service.service.id)} ${destinationKey(destination)}`,
+      ),
     ),
   );
   return kernel.some(({ service: { id }, destinations }) => {

@@ -1,7 +1,8 @@
 /**
  * Computes the batch of changes that turns the kernel's IPVS table into the desired table.
  *
- * Additions and edits come before deletions, so a service is never empty in between. Changing a scheduler, flag, weight
+ * Additions and edits come before deletions, and a weight goes to 0 only after the others have risen, so a service is
+ * never empty in between. Changing a scheduler, flag, weight
  * or forwarding method is an edit. An edit keeps connections, except for a new forwarding method (see mode-change.ts).
  * A destination that was removed from the configuration first gets weight 0. It is deleted when its connections have
  * ended or its drain timeout expires. Services created by other programs are never changed.
@@ -117,11 +118,14 @@ function matchesDestination(wanted: IpvsDestination, found: IpvsDestination | un
 
 function diffDestinations({ service: { id }, destinations }: DesiredService, entry?: ServiceEntry): IpvsChange[] {
   const present = new Map(entry?.destinations.map(({ destination }) => [destinationKey(destination), destination]));
-  return destinations.flatMap((destination): IpvsChange[] => {
+  const changes = destinations.flatMap((destination): IpvsChange[] => {
     const found = present.get(destinationKey(destination));
     if (found === undefined) return [{ op: 'new-destination', id, destination }];
     return isSameDestination(destination, found) ? [] : [{ op: 'set-destination', id, destination }];
   });
+  const isLast = (change: IpvsChange): number =>
+    Number(change.op === 'set-destination' && change.destination.weight === 0);
+  return changes.sort((a, b) => isLast(a) - isLast(b));
 }
 
 /** Compares the settings of two services that have the same ID. */

@@ -31,7 +31,7 @@ export interface AlerterOptions extends DeliveryOptions, Pick<Runtime, 'createUu
   readonly incidents: OpenIncidents;
 }
 
-/** A state of the director that lasts until its cause ends. */
+/** A state that lasts until its cause ends. */
 export interface Condition {
   readonly kind: keyof typeof CONDITION_STATES;
   readonly name: string;
@@ -40,7 +40,11 @@ export interface Condition {
   readonly cause: string;
 }
 
-const CONDITION_STATES = { command: { bad: 'failed', good: 'ok' }, tracker: { bad: 'down', good: 'up' } } as const;
+const CONDITION_STATES = {
+  command: { bad: 'failed', good: 'ok' },
+  tracker: { bad: 'down', good: 'up' },
+  standby: { bad: 'serving', good: 'waiting' },
+} as const;
 
 /** Limits a test, for which an operator is waiting, if the mail server has a longer timeout. */
 const TEST_TIMEOUT_MS = 60_000;
@@ -142,7 +146,7 @@ export class Alerter {
     const { clock, lastNotified } = this.#options;
     const listed = new Map(conditions.map((own) => [toSubjectKey({ type: own.kind, name: own.name }), own]));
     const gone = lastNotified.keys().flatMap((key): [string, Condition][] => {
-      const [, kind, name = ''] = /^(command|tracker) (.*)$/s.exec(key) ?? [];
+      const [, kind, name = ''] = /^(command|tracker|standby) (.*)$/s.exec(key) ?? [];
       const cause = 'it is no longer in the configuration';
       return kind && !listed.has(key) ? [[key, { kind: kind as Condition['kind'], name, isBad: false, cause }]] : [];
     });

@@ -1,4 +1,4 @@
-/** Lists the conditions that can stop the clients without any change of a VRRP state. Does no I/O. */
+/** Lists the conditions that matter to the clients without any change of a VRRP state. Does no I/O. */
 
 import type { TrackerState } from '../../../model/status/agent-state.ts';
 import {
@@ -8,21 +8,27 @@ import {
   listMasterFailures,
 } from '../../../model/status/notify-commands.ts';
 import type { NotifyState } from '../../../model/status/notify-state.ts';
+import type { ServiceHealth } from '../../checks/health/service-health.ts';
 import { toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import { hasCommands } from '../scripts/notifier.ts';
 import type { Condition } from './alerter.ts';
 
-/** @param trackers - those with `on_fail: hand_over`, and those of the announcements */
+/**
+ * @param trackers - those with `on_fail: hand_over`, and those of the announcements
+ * @param standbys - the health of each service that has standbys
+ */
 export function listConditions(
   subjects: readonly VrrpSubject[],
   commands: readonly NotifyState[],
   trackers: readonly TrackerState[],
+  standbys: ReadonlyMap<string, ServiceHealth>,
 ): Condition[] {
   const byName = new Map(commands.map((own) => [`${own.kind.toUpperCase()} ${own.name}`, own]));
   const watched = subjects.filter((subject) => subject.alert && hasCommands(subject));
   return [
     ...watched.map((own) => describeCommands(own, byName.get(toSubjectKey(own)))),
     ...trackers.map(describeTracker),
+    ...[...standbys].map(([name, health]) => describeStandbys(name, health)),
   ];
 }
 
@@ -39,4 +45,9 @@ function describeCommands({ type, name: own }: VrrpSubject, state: NotifyState |
 function describeTracker({ kind, name, state, isDown, error }: TrackerState): Condition {
   const cause = isDown ? (error ?? 'its tracker counts as down') : 'its tracker has recovered';
   return { kind: 'tracker', name: `${kind} ${name}`, isBad: state === 'unknown' ? undefined : isDown, cause };
+}
+
+function describeStandbys(name: string, { standbys, quorum }: ServiceHealth): Condition {
+  const cause = standbys === null ? 'they get no new connections' : 'too few of its other realservers can serve';
+  return { kind: 'standby', name, isBad: quorum === 'unknown' ? undefined : standbys !== null, cause };
 }

@@ -1,8 +1,7 @@
 /** Compares two health snapshots to find the realservers and services that went down or came up. Does no I/O. */
 
 import { formatDestinationLabel } from '../../../model/destination-label.ts';
-import type { CheckState, HealthStatus } from '../../checks/health/check-state.ts';
-import { combineStatuses } from '../../checks/health/check-state.ts';
+import { type CheckState, combineStatuses, type HealthStatus } from '../../checks/health/check-state.ts';
 import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probes-from-config.ts';
 
 interface HealthEntry {
@@ -16,6 +15,11 @@ interface HealthEntry {
   readonly cause: string;
 }
 
+interface RealserverEntry extends HealthEntry {
+  /** The status with the role checks, which count only for the service. */
+  readonly serves: HealthStatus;
+}
+
 export interface HealthChange extends Pick<HealthEntry, 'realserver' | 'service' | 'cause'> {
   readonly from: 'up' | 'down' | null;
   readonly to: 'up' | 'down';
@@ -24,17 +28,18 @@ export interface HealthChange extends Pick<HealthEntry, 'realserver' | 'service'
 export type HealthSnapshot = ReadonlyMap<string, HealthEntry>;
 
 export function buildHealthSnapshot(
-  { destinations }: ProbePlan,
+  { destinations, probes: specs }: ProbePlan,
   getState: (key: string) => CheckState | undefined,
 ): HealthSnapshot {
-  const realservers = destinations.map(({ service, probes, ...destination }): HealthEntry => {
-    const states = probes.flatMap((key) => getState(key) ?? []);
+  const realservers = destinations.map(({ service, probes, ...destination }): RealserverEntry => {
+    const states = probes.flatMap((key) => (specs.get(key)?.check.role ? [] : (getState(key) ?? [])));
     const verdict = combineStatuses(states.map((state) => state.verdict));
     const failed = states.find((state) => state.verdict === 'down')?.lastError;
     return {
       realserver: formatDestinationLabel(destination),
       service,
       verdict,
+      serves: combineStatuses(probes.flatMap((key) => getState(key)?.verdict ?? [])),
       cause: verdict === 'down' ? (failed ?? 'a check failed') : 'its checks pass',
     };
   });
@@ -61,10 +66,13 @@ export function getHealthStatus(
   return snapshot.get(toKey(service, realserver))?.verdict;
 }
 
-function buildServiceEntry(service: string, all: readonly HealthEntry[]): HealthEntry {
-  const alive = all.filter(({ verdict }) => verdict === 'up').length;
-  const verdict = alive > 0 ? 'up' : all.some((entry) => entry.verdict === 'unknown') ? 'unknown' : 'down';
-  const cause = alive > 0 ? `${alive} of its ${all.length} realservers are up` : 'none of its realservers is up';
+function buildServiceEntry(service: string, all: readonly RealserverEntry[]): HealthEntry {
+  const alive = all.filter(({ serves }) => serves === 'up').length;
+  const verdict = alive > 0 ? 'up' : all.some(({ serves }) => serves === 'unknown') ? 'unknown' : 'down';
+  const none = all.some((own) => own.verdict === 'up')
+    ? 'no healthy realserver has the role'
+    : 'none of its realservers is up';
+  const cause = alive > 0 ? `${alive} of its ${all.length} realservers are up` : none;
   return { realserver: null, service, verdict, cause };
 }
 
@@ -83,10 +91,10 @@ export function keepKnownHealth(before: HealthSnapshot, now: HealthSnapshot): He
  * first change from unknown to up is not reported.
  */
 export function findHealthChanges(before: HealthSnapshot, now: HealthSnapshot): HealthChange[] {
-  return [...now].flatMap(([key, { verdict: to, ...details }]): HealthChange[] => {
+  return [...now].flatMap(([key, { verdict: to, realserver, service, cause }]): HealthChange[] => {
     const known = before.get(key)?.verdict ?? 'unknown';
     const from = known === 'unknown' ? null : known;
     if (to === 'unknown' || to === from || (from === null && to === 'up')) return [];
-    return [{ ...details, from, to }];
+    return [{ realserver, service, cause, from, to }];
   });
 }

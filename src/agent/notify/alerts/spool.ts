@@ -28,7 +28,16 @@ interface SpoolEntry {
   readonly since: number;
 }
 
-export const alertKindSchema = z.literal(['instance', 'group', 'realserver', 'service', 'command', 'tracker', 'test']);
+export const alertKindSchema = z.literal([
+  'instance',
+  'group',
+  'realserver',
+  'service',
+  'command',
+  'tracker',
+  'standby',
+  'test',
+]);
 
 const spoolEntrySchema = z.object({
   alert: z.object({

@@ -11,6 +11,7 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
   'state.block_rules_failed': 'ipvs',
   'state.blocks_unsupported': 'ipvs',
   'state.not_applied': 'host',
+  'state.keys_unsupported': 'host',
   'state.service_disabled': 'checks',
   'state.peer_not_heard': 'host',
   'state.table_not_programmed': 'ipvs',

@@ -108,7 +108,7 @@ function listListeners({ protocol, address, port, listen }: ServiceState): (List
 
 /** @param others - the realserver's flows that are not drained */
 function findServiceReason(
-  { persistent, ftp, reusesEntries, sourceNat }: MergedDrainSettings,
+  { persistent, ftp, reusesEntries, sourceNat, resetting }: MergedDrainSettings,
   { service, listener, local }: Flow,
   others: readonly Flow[],
 ): string | null {
@@ -116,6 +116,7 @@ function findServiceReason(
   if (persistent.has(service)) return 'persistent clients may return (drain.persistent: wait)';
   if (ftp.has(service)) return 'FTP sends its data on other ports';
   if (reusesEntries) return 'a reused source port may return (conn_reuse_mode: 0)';
+  if (sourceNat.has(service) && resetting.has(service)) return 'a connection that was reset keeps its socket';
   const sharing = others.find((other) => other.listener?.protocol === 'tcp' && sharePorts(other.local, local));
   return sourceNat.has(service) && sharing !== undefined
     ? `with source NAT, its clients look like those of ${sharing.service}`

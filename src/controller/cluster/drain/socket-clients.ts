@@ -41,7 +41,8 @@ function listFlowSockets({ config, sockets, rule }: Evidence, flows: readonly Fl
       isProbe: !isHidden && isProbeSource(config, peer, peerPort),
       // With NAT, the port also gets health checks, direct clients and the clients of other services. A stalled
       // handshake is usually a port scan, but with TCP_DEFER_ACCEPT it can be a client that has yet to send its request.
-      needsEntry: !isHidden && (flow.isNat || isStalled),
+      // A connection that a director has reset keeps its socket.
+      needsEntry: !isHidden && (flow.isNat || isStalled || rule.settings.resetting.has(flow.service)),
     };
   };
   const isServedElsewhere = ({ address, port }: OpenSocket): boolean =>

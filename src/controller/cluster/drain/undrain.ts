@@ -1,5 +1,8 @@
 /** Restores the weights of drained realservers on all directors in parallel. */
+
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections } from '../../../model/status/drain.ts';
+import { explainWaiting } from '../../../model/status/roles-and-standbys.ts';
 import type { DirectorAgent } from '../director-agent.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../director-broadcast.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
@@ -31,6 +34,8 @@ export interface RealserverUndrainResult {
    * begun.
    */
   readonly weights: Readonly<Record<string, number>>;
+  /** Why it has weight 0 in a service although it is healthy. Absent if there is no such service. */
+  readonly waits?: Readonly<Record<string, string>>;
 }
 
 export interface UndrainResult {
@@ -56,6 +61,7 @@ export async function undrain({
     realservers: targets.map((target) => ({
       realserver: target.realserver,
       weights: Object.fromEntries(target.services.map((name) => [name, getWeight(target.realserver, name)])),
+      ...explainWaits(broadcast.states(), target),
     })),
     failures: broadcast.failures,
     warnings: broadcast.warnings,
@@ -97,4 +103,12 @@ async function restoreOverride(
   if (await sendWeights(broadcast, [{ realserver, services: services ?? target.services }], setting)) return;
   // No agent can take a timed weight, so the weight ends early. The drain must not stay.
   await broadcast.send('/v1/undrain', [{ realservers: [realserver], services: [service] }]);
+}
+
+function explainWaits([state]: readonly AgentState[], { realserver, services }: DrainTarget) {
+  const waits = services.flatMap((service) => {
+    const why = state && explainWaiting(state, realserver, service);
+    return why === undefined ? [] : [[service, why] as const];
+  });
+  return waits.length === 0 ? {} : { waits: Object.fromEntries(waits) };
 }

@@ -14,6 +14,7 @@ import { type BatchSize, getBatchSize } from '../batch-size.ts';
 import { type DrainTarget, findDrainObjections, resolveDrainTargets, UnknownNamesError } from '../drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../drain/maintenance-drains.ts';
 import { findExternalVipRisks } from './external-vip-holders.ts';
+import { findRoleObjections, rankByRole } from './role-holders.ts';
 import { findMaintenanceObjections, findMaintenanceWithdrawals } from './withdraw-for-maintenance.ts';
 
 export interface MaintainedHost {
@@ -83,7 +84,9 @@ export function chooseNextBatch(
   const hosts: MaintainedHost[] = [];
   for (const host of waiting) {
     if (hosts.length >= size || (hosts.length > 0 && host.isDirector)) break;
-    const objections = findDrainObjections(config, states, listDrainTargets([...hosts, host]));
+    const roles = findRoleObjections(states, listDrainTargets([host]));
+    const objections =
+      roles.length > 0 ? roles : findDrainObjections(config, states, listDrainTargets([...hosts, host]));
     if (objections.length > 0) return { hosts, objections };
     hosts.push(host);
     if (host.isDirector) break;
@@ -129,16 +132,18 @@ export function listDrainTargets(hosts: readonly MaintainedHost[]): DrainTarget[
 }
 
 /**
- * Sorts the hosts for maintenance. Hosts that an earlier run left drained or withdrawn come first. The MASTER comes last, so that
- * the MASTER role moves only once.
+ * Sorts the hosts for maintenance. Hosts that an earlier run left drained or withdrawn come first, then
+ * replicas and standbys. A primary is the last realserver and the MASTER the last director, so that each role moves
+ * only once.
  */
 export function sortForMaintenance(hosts: readonly MaintainedHost[], states: readonly AgentState[]): MaintainedHost[] {
   const alreadyDrained = new Set(findMaintenanceDrains(states).map(({ realserver }) => realserver));
   const withdrawn = new Set(findMaintenanceWithdrawals(states).map(({ director }) => director));
-  const rank = ({ name, isDirector }: MaintainedHost): number => {
-    if (!isDirector) return alreadyDrained.has(name) ? 0 : 1;
-    if (withdrawn.has(name)) return 2;
-    return 3 + countServingRoles(states.find(({ director }) => director === name));
+  const rank = ({ name, isDirector, drainTarget }: MaintainedHost): number => {
+    if (!isDirector) return alreadyDrained.has(name) ? 0 : 1 + (drainTarget ? rankByRole(states, drainTarget) : 1);
+    if (withdrawn.has(name)) return 4;
+    return 5 + countServingRoles(states.find(({ director }) => director === name));
   };
-  return hosts.toSorted((a, b) => rank(a) - rank(b));
+  const ranks = new Map(hosts.map((host) => [host, rank(host)]));
+  return hosts.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }

@@ -27,7 +27,8 @@ export function toHealthSubject({ directors, services }: Config, name: string): 
 }
 
 /**
- * Returns why the host is not healthy yet, or null. A realserver must have passed all its checks since the wait began.
+ * Returns why the host is not healthy yet, or null. A realserver must have passed all its ordinary checks since the
+ * wait began. A role check only needs a result.
  * @param fromMs - when each director was first read, on its own clock; this function adds missing directors
  */
 export function findHostProblem(
@@ -68,7 +69,9 @@ function findServiceHealthProblem(
   const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
   const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
   if (found.length < checks.length) return `${state.director} has not started checking it yet`;
-  const bad = found.find(({ verdict, lastError }) => verdict !== 'up' || lastError !== null);
+  const bad = found.find(({ verdict, lastError, role }) =>
+    role ? verdict === 'unknown' : verdict !== 'up' || lastError !== null,
+  );
   if (bad !== undefined) {
     const how = bad.lastError === null ? `is ${bad.verdict}` : `is failing (${bad.lastError})`;
     return `check ${bad.check} ${how} on ${state.director}`;

@@ -7,6 +7,7 @@
  */
 
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
+import { hasRoleCheck } from '../../../model/config/roles-and-standbys.ts';
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { isRead, isUnread, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
 import type { RealserverDrainResult } from '../drain/drain.ts';
@@ -19,6 +20,7 @@ import { listExcusedTrackers } from './host-health.ts';
 import type { MaintenanceOptions } from './maintenance-options.ts';
 import type { HostProblem } from './maintenance-verifier.ts';
 import { evacuateDirector } from './move-master-roles.ts';
+import { findRoleObjections } from './role-holders.ts';
 import { formatStepNumber } from './step-progress.ts';
 import { waitUntilReady } from './wait-until-ready.ts';
 import {
@@ -139,7 +141,13 @@ export class HostLifeCycle {
         (stopping() ? null : await withdrawForMaintenance(own, owner, work.what));
       if (blocker !== null) return blocker;
     }
-    return stopping() ? { why: 'interrupted', hints: [] } : drains;
+    if (stopping()) return { why: 'interrupted', hints: [] };
+    // A role can move to a host while it drains.
+    const targets = run.config.services.some(({ realservers }) => realservers.some(hasRoleCheck))
+      ? listDrainTargets(hosts)
+      : [];
+    const [why] = targets.length === 0 ? [] : findRoleObjections(await fetchAllStates(toDirectorWait(run)), targets);
+    return why === undefined ? drains : { why, hints: [] };
   }
 
   /** It does not wait for a director that is unread, because peer sync brings it the end of a drain. */

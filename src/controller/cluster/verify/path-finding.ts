@@ -80,7 +80,7 @@ export function toFinding(director: string | null, problem: PathProblem): Verifi
   };
 }
 
-/** Rates a fault of a realserver. No client notices the fault while the realserver is drained or marked as down. */
+/** Rates a fault of a realserver. No client notices the fault while the realserver is drained, is down or lacks the role. */
 export function rateFault(
   { config, state, areNamed }: PathContext,
   service: string,
@@ -93,7 +93,7 @@ export function rateFault(
   const { realservers = [] } = indexServices(config.services).get(service) ?? {};
   const label = getDestinationLabel({ realservers }, destination);
   const isDown = listServiceChecks(state, service).some(
-    (check) => formatDestinationLabel(check) === label && check.verdict === 'down',
+    (check) => formatDestinationLabel(check) === label && (check.verdict === 'down' || check.verdict === 'no-role'),
   );
   return areNamed || (!isDrained && !isDown) ? 'failure' : 'warning';
 }

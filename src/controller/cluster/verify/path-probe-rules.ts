@@ -1,14 +1,17 @@
 /** Judges the probes that an agent has sent through IPVS, and asks the realserver why a probe did not pass. */
+
 import { type Address, formatEndpoint, getFamily } from '../../../model/address.ts';
 import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
+import { lacksRole } from '../../../model/status/roles-and-standbys.ts';
 import { describeProbeReplies } from '../../host/desired/vip-health-check-settings.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
 import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
 import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
+import { listServiceChecks } from './service-lookup.ts';
 
 /** `unread` is set if the director did not answer the request for the probe. */
 export type ProbeResult = PathProbeResult & { readonly unread?: true };
@@ -85,7 +88,10 @@ async function judgeProbe(
   const severity = rateFault(context, service.name, destination);
   // The lookup only adds a cause. The result of the probe is valid even if the realserver cannot be queried.
   const fault = await findRealserverFault(context.hosts, service.mode, result).catch(() => undefined);
-  if (result.outcome === 'skipped') return describeProvenFault(fault, { ...subject, severity });
+  // In an active-passive pair, the program runs only on the realserver that has the role.
+  const checks = listServiceChecks(context.state, service.name).filter((own) => own.realserver === destination.name);
+  const isPassive = fault?.code === 'path.not_listening' && lacksRole(checks);
+  if (result.outcome === 'skipped') return isPassive ? [] : describeProvenFault(fault, { ...subject, severity });
   if (result.outcome === 'unhealthy') {
     const message = `${destination.name} fails its ordinary check for service ${service.name}, so its path through ${context.director} cannot be tested: ${result.detail}`;
     return [

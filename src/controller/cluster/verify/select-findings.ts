@@ -1,7 +1,6 @@
 /** Selects the state findings that answer the questions of single commands. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { isUnread } from '../../../model/status/director-view.ts';
+import { type DirectorView, isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import { verifyState } from './state-verification.ts';
@@ -29,7 +28,7 @@ export function findDirectorProblem(config: Config, views: readonly DirectorView
     if (finding.director === null)
       return own.some(({ name }) => name === finding.instance) && !hasCode(finding, 'state.unlisted_instance');
     if (finding.director !== director || concernsAnnouncement(finding)) return false;
-    if (finding.service !== null) return hasCode(finding, 'state.table_not_programmed');
+    if (finding.service !== null) return hasCode(finding, 'state.table_not_programmed', 'state.keys_unsupported');
     return finding.severity !== 'warning' || hasCode(finding, 'state.not_applied', 'state.config_outdated');
   });
   return (problems.find((finding) => finding.director !== null) ?? problems[0])?.message ?? null;

@@ -1,9 +1,11 @@
 /** Verifies that a director has programmed its IPVS table, and that each service has a healthy realserver. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { listRoleAndStandbyKeys } from '../../../model/config/roles-and-standbys.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
+import { hasCapability } from '../../../model/status/capabilities.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { createStateFinding } from './state-finding.ts';
 
@@ -28,6 +30,7 @@ export function verifyServices(config: Config, director: string, state: AgentSta
   const hasTable = listed.size > 0 || state.ipvs.error !== null;
   return [
     ...(hasTable ? verifyTable(director, state) : []),
+    ...config.services.flatMap((service) => verifyKeys(director, service, state)),
     ...services,
     ...unlisted.map((check) => describeFailingCheck(director, check)),
   ];
@@ -38,6 +41,15 @@ export function verifyTable(director: string, { ipvs: { inSync, error } }: Agent
   return inSync
     ? []
     : [createStateFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
+}
+
+/** An older agent treats a standby as a normal realserver, and a role check as an ordinary one. */
+function verifyKeys(director: string, service: ServiceConfig, state: AgentState): VerificationFinding[] {
+  const keys = hasCapability(state, 'roles_and_standbys') ? [] : listRoleAndStandbyKeys(service);
+  if (keys.length === 0) return [];
+  const message = `lvs-agent ${state.version} on ${director} does not know \`${keys.join('` and `')}\` of service ${service.name}`;
+  const hints = ['run lvsctl apply, which upgrades the agent'];
+  return [createStateFinding('state.keys_unsupported', { director, service: service.name }, message, hints)];
 }
 
 /** The name under which an agent reports a sorry server. No realserver can have this name. */
@@ -97,13 +109,15 @@ function verifyHealth(
 ): VerificationFinding[] {
   const { director, service } = subject;
   const failing = pickOnePerRealserver(checks.filter(isFailing));
-  const isServed = [...weighted].some((name) => !failing.has(name));
+  const withoutRole = pickOnePerRealserver(checks.filter(({ verdict }) => verdict === 'no-role'));
+  const isServed = [...weighted].some((name) => !failing.has(name) && !withoutRole.has(name));
   // A check that has passed but has not yet reached `rise` is pending only if nothing else serves the service.
   const pending = pickOnePerRealserver(
     checks.filter((check) => isPending(check) && (!isServed || check.latencyMs === null)),
   );
+  const roleHints = createRoleHints(checks);
   const findings = [
-    ...[...failing.values()].map((check) => describeFailingCheck(director, check)),
+    ...[...failing.values()].map((check) => describeFailingCheck(director, check, roleHints(check))),
     ...[...pending.values()]
       .filter((check) => !failing.has(formatDestinationLabel(check)))
       .map(({ realserver, check }) =>
@@ -115,12 +129,30 @@ function verifyHealth(
       ),
   ];
   if (isServed) return findings;
-  const causes = [...failing.values()].map((check) => `${check.realserver}: ${describeCause(check)}`);
+  const causes = [...new Map([...withoutRole, ...failing]).values()].map(
+    (check) => `${check.realserver}${check.role ? ' does not have the role' : ''}: ${describeCause(check)}`,
+  );
   const cause =
     causes.slice(0, MAX_QUOTED_CAUSES).join('; ') ||
     (pending.size > 0 ? 'no check has passed yet' : 'all of them have weight 0, because of a drain or a lost quorum');
   const message = `service ${service} has no healthy realserver on ${director} (${cause})${fallback}`;
   return [createStateFinding('state.no_healthy_realserver', subject, message), ...findings];
+}
+
+/** Returns a function that suggests `role: true` for a check that fails on all realservers but one. */
+function createRoleHints(checks: readonly CheckState[]): (check: CheckState) => string[] {
+  const members = checks.some(isFailing) ? [...Map.groupBy(checks, formatDestinationLabel).values()] : [];
+  // The checks of a service come first in each realserver's list.
+  const columns = (members[0] ?? []).map((_check, index) => members.flatMap((own) => own[index] ?? []));
+  const likeRoles = columns.filter((all) => all.filter(isFailing).length === members.length - 1);
+  return (check) => {
+    const holder = likeRoles.find((all) => all.includes(check))?.find(({ verdict }) => verdict === 'up');
+    if (holder === undefined || holder.role) return [];
+    return [
+      `only ${holder.realserver} passes this check; if it asks for a role, such as database primary, add \`role: true\` to it`,
+      `lvsctl events --realserver ${check.realserver}`,
+    ];
+  };
 }
 
 /** Whether a check that has inherited the verdict `down` passes, but has not yet reached `rise`. */
@@ -140,10 +172,10 @@ function isFailing({ verdict, lastError }: CheckState): boolean {
   return verdict === 'down' && lastError !== null;
 }
 
-function describeFailingCheck(director: string, check: CheckState): VerificationFinding {
+function describeFailingCheck(director: string, check: CheckState, hints: readonly string[] = []): VerificationFinding {
   const { service, realserver } = check;
   const message = `${formatDestinationLabel(check)} fails its check for service ${service} on ${director}: ${describeCause(check)}`;
-  return createStateFinding('state.realserver_down', { director, service, realserver }, message);
+  return createStateFinding('state.realserver_down', { director, service, realserver }, message, hints);
 }
 
 /**
@@ -153,7 +185,7 @@ function describeFailingCheck(director: string, check: CheckState): Verification
  */
 function isPending({ verdict, ranAt, latencyMs, lastError }: CheckState): boolean {
   if (ranAt === null) return true;
-  return verdict === 'down' ? lastError === null : verdict !== 'up' || latencyMs === null;
+  return verdict === 'down' || verdict === 'no-role' ? lastError === null : verdict !== 'up' || latencyMs === null;
 }
 
 function pickOnePerRealserver(checks: readonly CheckState[]): Map<string, CheckState> {

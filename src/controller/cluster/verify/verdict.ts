@@ -110,7 +110,9 @@ function isNotStarted(
   if (showsMissingApplication(finding)) return isNew && !checksEveryListener(config);
   if (!hasCode(finding, 'state.no_healthy_realserver')) return false;
   const checks = listReadStates(views).flatMap((state) => listServiceChecks(state, name));
-  const failing = new Set(checks.flatMap(({ realserver, verdict }) => (verdict === 'down' ? [realserver] : [])));
+  const failing = new Set(
+    checks.flatMap(({ realserver, verdict }) => (verdict === 'down' || verdict === 'no-role' ? [realserver] : [])),
+  );
   if (failing.size === 0 || listReadStates(views).some((state) => hasHealthyRealserver(state, name))) return false;
   return isNew || !listReadStates([...viewsBefore, ...views]).some((state) => hasEverServed(state, name));
 }

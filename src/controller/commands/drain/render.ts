@@ -153,11 +153,15 @@ export function buildDirectorResults(states: readonly AgentState[], failures: re
   return [...succeeded.map(({ director }) => ({ director, outcome: 'done', message: null, knows: true })), ...failed];
 }
 
-export function printUndrainResult(output: Output, { realserver, weights }: RealserverUndrainResult): void {
+export function printUndrainResult(output: Output, { realserver, weights, waits = {} }: RealserverUndrainResult): void {
   const all = Object.entries(weights);
   const restored = all.filter(([, weight]) => weight > 0).map(([service, weight]) => `weight ${weight} in ${service}`);
-  const zeroWeightServices = all.filter(([, weight]) => weight === 0).map(([service]) => service);
+  const zeroWeightServices = all.flatMap(([service, weight]) =>
+    weight === 0 && !Object.hasOwn(waits, service) ? service : [],
+  );
   output.text(`${realserver} is no longer drained${restored.length === 0 ? '' : `: ${abbreviateNames(restored)}`}`);
+  for (const [why, own] of Map.groupBy(Object.keys(waits), (service) => waits[service]))
+    output.text(`${realserver} gets no traffic in ${abbreviateNames(own, ' and ')}, because ${why}`);
   if (zeroWeightServices.length > 0)
     output.warn(
       `${realserver} still has weight 0 in ${abbreviateNames(zeroWeightServices, ' and ')}: see its health checks in lvsctl status`,

@@ -1,7 +1,9 @@
 /** Text and JSON output of `lvsctl weight`. */
+
 import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections, formatUtcTime, isManualWeight } from '../../../model/status/drain.ts';
+import { explainWaiting } from '../../../model/status/roles-and-standbys.ts';
 import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
 import type { WeightResult } from '../../cluster/weight/set-weights.ts';
 import { findDrain, listOverrides } from '../../cluster/weight/weight-plan.ts';
@@ -64,6 +66,8 @@ function explainZeroWeights(states: readonly AgentState[], target: DrainTarget, 
     if (weight === 0 || readWeight(states, realserver, service) > 0) return [];
     if (findDrain(states, { ...target, services: [service] }) !== undefined)
       return `${realserver} stays drained in ${service}; to end the drain, run lvsctl undrain ${realserver}`;
+    const [why] = states.flatMap((state) => explainWaiting(state, realserver, service) ?? []);
+    if (why !== undefined) return `${realserver} gets no traffic in ${service}, because ${why}`;
     const isFailing = states.some(({ checks }) =>
       checks.some((check) => check.realserver === realserver && check.service === service && check.verdict !== 'up'),
     );

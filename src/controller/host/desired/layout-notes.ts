@@ -51,7 +51,8 @@ function keepsRemovedConnections(service: ServiceConfig): boolean {
 
 /** Whether a failed check makes the agent turn on expire_nodest_conn (agent/ipvs/expire-connections.ts). */
 function expiresConnections(service: ServiceConfig): boolean {
-  return !keepsRemovedConnections(service);
+  if (service.failBack?.connections === 'keep') return true;
+  return service.onFail.action !== 'reset' && !keepsRemovedConnections(service);
 }
 
 function needsForeignVips({ mode, listen }: ServiceConfig): boolean {

@@ -1,7 +1,14 @@
 /** Derives the health labels of realservers and services from the health checks of one director. Does no I/O. */
 
-import type { AgentState, CheckState, OverrideState, ServiceState } from '../../../model/status/agent-state.ts';
+import type {
+  AgentState,
+  CheckState,
+  OverrideState,
+  PolicyState,
+  ServiceState,
+} from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
+import { findStandbys, isListed, lacksRole } from '../../../model/status/roles-and-standbys.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
 const KEY_SEPARATOR = '\u0000';
@@ -30,6 +37,8 @@ export function findChecks(
 export interface HealthLabel {
   readonly word: string;
   readonly tone: Tone;
+  /** Set for a healthy realserver that gets no traffic: a replica, a standby, or one that awaits the fail-back. */
+  readonly waits?: true;
 }
 
 /**
@@ -53,10 +62,28 @@ export function getRealserverHealth(
   if (drained !== undefined)
     return { word: failed ? `${down.word}, drained` : 'drained', tone: failed ? 'bad' : 'attention' };
   if (failed !== undefined) return down;
+  if (lacksRole(checks)) return { word: `${symbols.backup} no role`, tone: 'plain', waits: true };
+  const turn = describeTurn(findStandbys(state, service), realserver, port, symbols);
+  if (turn !== undefined) return turn;
   if (checks.length === 0) return { word: '', tone: 'dim' };
   if (checks.some(({ verdict }) => verdict === 'unknown'))
     return { word: `${symbols.unknown} unknown`, tone: 'attention' };
   return { word: `${symbols.master} up`, tone: 'good' };
+}
+
+/** Labels a realserver that waits for its turn, or a standby that serves. */
+function describeTurn(
+  standbys: PolicyState['standbys'],
+  realserver: string,
+  port: number | undefined,
+  symbols: Symbols,
+): HealthLabel | undefined {
+  if (standbys === undefined) return undefined;
+  const standbysServe = standbys.since !== null;
+  if (isListed(standbys.waiting, realserver, port))
+    return { word: `${symbols.backup} ${standbysServe ? 'waits' : 'standby'}`, tone: 'plain', waits: true };
+  const serves = standbysServe && isListed(standbys.realservers, realserver, port);
+  return serves ? { word: `${symbols.master} serves`, tone: 'good' } : undefined;
 }
 
 /**
@@ -75,7 +102,9 @@ export function getServiceHealth(
     .filter(({ word }) => word !== '');
   if (all.length === 0) return { word: '', tone: 'plain' };
   const up = all.filter(({ tone }) => tone === 'good').length;
-  return { word: `${up} of ${all.length} up`, tone: up === all.length ? 'dim' : up === 0 ? 'bad' : 'attention' };
+  const waiting = all.filter(({ waits }) => waits).length;
+  const word = waiting === 0 ? `${up} of ${all.length} up` : `${up} of ${all.length} serve`;
+  return { word, tone: up === 0 ? 'bad' : up + waiting === all.length ? 'dim' : 'attention' };
 }
 
 /** Adds question marks to a label, as in `? up?`, to show that the director's data is stale. */
@@ -83,7 +112,7 @@ export function markStale(health: HealthLabel, symbols: Symbols): HealthLabel {
   if (health.word === '') return health;
   const words = health.word
     .split(' ')
-    .filter((word) => ![symbols.master, symbols.fault, symbols.unknown].includes(word));
+    .filter((word) => ![symbols.master, symbols.backup, symbols.fault, symbols.unknown].includes(word));
   return { word: `${symbols.unknown} ${words.join(' ')}?`, tone: 'attention' };
 }
 

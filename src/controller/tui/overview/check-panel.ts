@@ -56,7 +56,7 @@ function listResults(row: TableRow): Result[] {
 
 /** An agent forgets an error when the check passes again, so an earlier error is taken from the events. */
 function listErrors(results: readonly Result[], row: TableRow, { cluster, symbols }: PanelContext): Segment[] {
-  const failing = results.filter(({ check }) => check.lastError !== null);
+  const failing = results.filter(({ check }) => check.lastError !== null && !check.role);
   const errors = [...Map.groupBy(failing, ({ check }) => `${check.realserver}: ${check.lastError}`)].map(
     ([text, same]): Segment =>
       same.some(({ check }) => check.verdict === 'down')
@@ -90,6 +90,7 @@ function formatResult({ director, check, ageMs, isStale }: Result, row: TableRow
   const labels: Readonly<Record<string, HealthLabel>> = {
     up: { word: `${symbols.master} up`, tone: 'good' },
     down: { word: `${symbols.fault} down`, tone: 'bad' },
+    'no-role': { word: `${symbols.backup} no role`, tone: 'plain' },
   };
   const label = labels[check.verdict] ?? { word: `${symbols.unknown} unknown`, tone: 'attention' };
   const { word, tone } = isStale ? markStale(label, symbols) : label;

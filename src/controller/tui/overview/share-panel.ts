@@ -77,7 +77,9 @@ function getLabel({ destination, shown }: DestinationRow): string {
 
 /** Returns the symbol with which a health label starts. A drained realserver is marked like a BACKUP: it stands by. */
 function getHealthMark(word: string, tone: Tone, symbols: Symbols): string {
-  const mark = [symbols.master, symbols.fault, symbols.unknown].find((symbol) => word.startsWith(symbol));
+  const mark = [symbols.master, symbols.backup, symbols.fault, symbols.unknown].find((symbol) =>
+    word.startsWith(symbol),
+  );
   return mark ?? (tone === 'attention' ? symbols.backup : ' ');
 }
 

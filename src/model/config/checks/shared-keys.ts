@@ -151,8 +151,20 @@ const targetKeys = {
   ).storedAs('via'),
 };
 
-/** The keys that every kind of check accepts. They are stored under `timing` and `target`, not among its options. */
-export const sharedCheckKeys = { ...timingKeys, ...targetKeys };
+const roleKeys = {
+  role: defaulted(
+    flag,
+    'false',
+    'Whether the check asks for a role, such as that of a database primary. A realserver that fails a role check, or does not answer it, gets no traffic in this service. That is no fault: it raises no alarm, runs no notify command, and does not count for flap damping or fail-open. Add an ordinary check too, so that a dead replica is noticed.',
+    'By default a failed check is a fault, because every realserver of a pool is normally meant to serve.',
+    'true',
+  ).storedIfSet('role'),
+};
+
+/** The keys that every kind of check accepts. They are not among the options of its kind. */
+export const sharedCheckKeys = { ...timingKeys, ...targetKeys, ...roleKeys };
+
+export const purpose = derivePlainKeys(roleKeys);
 
 export const target = derivePlainKeys(targetKeys);
 export const targetSchema = z.object({

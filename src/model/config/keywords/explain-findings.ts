@@ -83,8 +83,12 @@ function translateFinding(
   const key = best.steps.at(-1) as string;
   const isHere = shared === best.steps.length - 1 && shared === place.length;
   const isOurWord = key === best.word;
+  // A key of a service's realserver is easily put in the top-level section of the same name.
+  const isHost = place[0] === 'realservers' && best.steps.at(-2) === 'realservers';
   // The key may belong to another kind of check. Elsewhere, a suggestion for a typing error is more likely right.
-  const fitsKey = isHere ? knownKeys?.includes(key) : finding.suggestion === null && (shared > 0 || !isOurWord);
+  const fitsKey = isHere
+    ? knownKeys?.includes(key)
+    : finding.suggestion === null && (shared > 0 || !isOurWord || isHost);
   if (isKey ? !fitsKey : isOurWord || !(isHere || isAt(best, place))) return undefined;
   const parent = [...written.slice(0, shared), ...best.steps.slice(shared, -1)].join('.').replaceAll('*', 'NAME');
   const where = isHere || !isKey ? '' : describePlace(parent);
@@ -99,6 +103,8 @@ function describeTranslation(
 ): Finding {
   const key = steps.at(-1);
   const origin = key === word ? '' : `${isKey ? ', which' : `; \`${word}\``} is a word of ${program}`;
-  const expected = `the key \`${key}\`${where}, as in \`${key}: ${value}\``;
+  const isEntry = where !== '' && steps.at(-2) === 'realservers';
+  const example = isEntry ? `realservers: [{ name: NAME, ${key}: ${value} }]` : `${key}: ${value}`;
+  const expected = `the key \`${key}\`${where}, as in \`${example}\``;
   return { ...finding, message: finding.message + origin, expected, suggestion: null };
 }

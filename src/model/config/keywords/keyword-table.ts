@@ -17,7 +17,7 @@ import { realserverEntry, sorryServer } from '../schema/service-realservers.ts';
 import { topology } from '../schema/topology.ts';
 import { script } from '../schema/track-script.ts';
 import { vip } from '../schema/vip.ts';
-import { drain, failOpenSettings, onFail, quorum, service, tunnel } from '../schema/virtual-service.ts';
+import { drain, failBack, failOpenSettings, onFail, quorum, service, tunnel } from '../schema/virtual-service.ts';
 import { authentication, instance, startAfter, syncGroup, virtualMac } from '../schema/vrrp-instance.ts';
 import { route } from '../schema/vrrp-route.ts';
 import { track, trackedInterface, trackedScript } from '../schema/vrrp-track.ts';
@@ -178,7 +178,7 @@ export const SHARED_CHECK_KEYWORDS = section({ keys: sharedCheckKeys }, '', {
   connect: section(connect, '', { address: 'connect_ip', port: null }),
   from: section(from, '', { address: 'bindto', port: 'bind_port' }),
   mark: 'fwmark',
-  via: null,
+  ...none('via', 'role'),
 });
 
 const HTTP = {
@@ -232,7 +232,7 @@ export const REALSERVER_KEYWORDS = section(realserverEntry, 'real_server', {
   weight: 'weight',
   upper_threshold: count('uthreshold', THRESHOLD),
   lower_threshold: count('lthreshold', THRESHOLD),
-  ...none('name', 'port', 'checks', 'notify'),
+  ...none('name', 'port', 'standby', 'checks', 'notify'),
 });
 
 export const SERVICE_KEYWORDS = section(service, 'virtual_server', {
@@ -254,6 +254,7 @@ export const SERVICE_KEYWORDS = section(service, 'virtual_server', {
     action: 'inhibit_on_failure=quiesce',
     after: lacking('not supported; keepalived cannot delay the removal of a failed realserver'),
   }),
+  fail_back: section(failBack, '', none('after', 'connections')),
   quorum: section(quorum, '', {
     on_stop: flag('omega=down'),
     weight: count('quorum', { range: [1, UINT_MAX], supported: [1, 1_000_000], fallback: 1 }),
@@ -339,6 +340,8 @@ export const HAPROXY_WORDS: Readonly<Record<string, string>> = {
   'services.*.persistence': 'stick=6m stick-table=6m',
   'services.*.realservers': 'server servers backend default_backend',
   'services.*.realservers.upper_threshold': 'maxconn',
+  'services.*.realservers.standby': 'backup standby',
+  'services.*.on_fail.action': 'on-marked-down=reset shutdown-sessions=reset',
   'services.*.checks': 'check option',
   'services.*.checks.http': 'httpchk http-check',
   'services.*.checks.tcp': 'tcp-check',

@@ -13,7 +13,7 @@ import { type RawCheck, resolveCheck } from '../schema/health-check.ts';
 import { persistence } from '../schema/scheduler.ts';
 import { realserverEntry, sorryServer } from '../schema/service-realservers.ts';
 import type { RawTopology } from '../schema/topology.ts';
-import { DEFAULT_FAIL_OPEN_SHARE, onFail, service } from '../schema/virtual-service.ts';
+import { DEFAULT_FAIL_OPEN_SHARE, failBack, onFail, service } from '../schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-service.ts';
 import { collectAnnouncedVips } from './bgp.ts';
 import { assignMarks } from './firewall-marks.ts';
@@ -52,10 +52,12 @@ export function hasFallbackFlag(scheduler: string): boolean {
 }
 
 const NO_ON_FAIL = withDefaults(onFail.keys, {});
+const NO_FAIL_BACK = withDefaults(failBack.keys, {});
 
 function resolveService(name: string, raw: RawService, mark: number | null, lookups: Lookups): ServiceConfig {
   const isAnnounced = raw.listen?.some(({ address }) => lookups.announcedVips.has(address)) ?? false;
   const scheduler = raw.scheduler ?? getDefaultScheduler(raw, isAnnounced);
+  const realservers = resolveDestinations(raw, mark, lookups);
   return {
     name,
     listen: raw.listen ?? [],
@@ -68,7 +70,8 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     schedulerPort: scheduler.flags.includes('port'),
     schedulerFallback: hasFallbackFlag(scheduler.name) && (scheduler.fallback ?? true),
     persistence: resolvePersistence(raw),
-    realservers: resolveDestinations(raw, mark, lookups),
+    realservers,
+    ...(realservers.some(({ standby }) => standby) && { failBack: failBack.store(raw.fail_back ?? NO_FAIL_BACK) }),
     onFail: { action: raw.on_fail?.action ?? getDefaultFailAction(raw), ...onFail.store(raw.on_fail ?? NO_ON_FAIL) },
     failOpenShare: raw.fail_open?.share ?? (raw.sorry === undefined ? DEFAULT_FAIL_OPEN_SHARE : 1),
     sorry: resolveSorry(raw, lookups.rawTopology),
@@ -177,6 +180,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
         port: mark === null ? (entry.port ?? null) : (entry.port ?? 0),
         weight: entry.weight ?? realserver.weight,
         ...realserverEntry.store(entry),
+        ...(entry.standby && { standby: true as const }),
         checks: [...shared, ...entry.checks.map(resolve)].map((check) =>
           withDefaultPort(check, entry.port === undefined ? markPort : null),
         ),

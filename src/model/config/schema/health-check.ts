@@ -3,7 +3,7 @@
  * and then parses the mapping with the keys of that kind.
  */
 
-import { checkDefaults, type sharedCheckKeys, target, timingKeys } from '../checks/shared-keys.ts';
+import { checkDefaults, purpose, type sharedCheckKeys, target, timingKeys } from '../checks/shared-keys.ts';
 import { CHECK_KINDS, type CheckConfig, getDefinition, type KindName } from '../health-check.ts';
 import { type Parsed, reportMismatch, type ValueParser } from '../parser/combinators.ts';
 import { overlay, type ParsedRecord } from '../parser/record.ts';
@@ -73,6 +73,7 @@ export function resolveCheck(raw: RawCheck, defaults: Parsed<typeof checkDefault
   return {
     kind,
     ...getDefinition(kind).keys.store(raw),
+    ...purpose.store(raw),
     timing: checkDefaults.store(overlay(timingKeys, defaults, raw)),
     target: {
       address: connect?.address ?? null,

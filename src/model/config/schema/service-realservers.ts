@@ -31,6 +31,12 @@ const entry = withShortForm(
       "The realserver's weight in this service.",
       '10',
     ),
+    standby: optional(
+      flag,
+      'false',
+      'Whether the realserver is a standby in this service. A standby is configured and checked like the others. It gets traffic only while the total weight of the other healthy, undrained realservers is below `quorum.weight`. `fail_back` sets how the traffic returns.',
+      'true',
+    ),
     upper_threshold: optional(
       threshold,
       'none',

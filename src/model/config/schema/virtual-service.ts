@@ -102,19 +102,36 @@ export const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
 
 export const onFail = record('{ action, after }', {
   action: optional(
-    oneOf('quiesce', 'remove'),
+    oneOf('quiesce', 'remove', 'reset'),
     '`quiesce`; but `remove` if the scheduler is dh or the service sets `drain.persistent: wait`',
-    "What the agent does with a realserver that fails its checks. `quiesce` sets the realserver's weight to 0 and keeps existing connections. `remove` deletes the realserver from the IPVS table. UDP services always delete a failed realserver, because existing flows would otherwise keep going to that realserver.",
+    "What the agent does with a realserver that fails its checks or lacks the role. `quiesce` sets the realserver's weight to 0 and keeps existing connections. `remove` deletes the realserver from the IPVS table, so that its connections hang until it returns. `reset` sets weight 0 and ends its connections in this service, so that the clients connect again. With `quiesce`, UDP services delete a failed realserver too, because existing flows would otherwise keep going to that realserver.",
     'remove',
     'The default is `quiesce`, because a failed check should not drop connections that still work. In two cases the default is `remove`. The dh scheduler has no fallback, so it would refuse the clients of a realserver with weight 0. With `drain.persistent: wait`, persistent clients would stay on the failed realserver.',
   ),
   after: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',
-    'How long a failed realserver stays at weight 0 before it is deleted from the IPVS table. This key applies only with `action: remove`.',
-    'By default a failed realserver is deleted immediately, because the retries of the health check have already caused a delay.',
+    'How long a failed realserver stays at weight 0 before it is deleted from the IPVS table, or its connections are ended. This key has no effect with `action: quiesce`.',
+    'By default the agent acts immediately, because the retries of the health check have already caused a delay.',
     '30s',
   ).storedAs('afterMs'),
+});
+
+export const failBack = record('{ after, connections }', {
+  after: defaulted(
+    duration({ min: '0s', max: '1d' }),
+    '30s',
+    'How long the other realservers must have their quorum again before they take the traffic back from the standbys. If the standbys fail or are drained, the traffic returns at once.',
+    'The default of 30s keeps the traffic away from a realserver that fails again soon after its return.',
+    '5m',
+  ).storedAs('afterMs'),
+  connections: defaulted(
+    oneOf('keep', 'reset'),
+    'keep',
+    'What happens to the open connections of a standby when the traffic returns. `keep` leaves them there, so a database can have two writers. `reset` ends them, which aborts open transactions.',
+    'By default the connections stay, because a fail-back should fail no request.',
+    'reset',
+  ).storedAs('connections'),
 });
 
 export const drain = record('{ timeout, on_timeout, persistent }', {
@@ -229,6 +246,12 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
     'What happens to a realserver whose health checks fail.',
     '{ action: remove, after: 30s }',
   ).perDirector(),
+  fail_back: optional(
+    failBack,
+    'the traffic returns after 30s, and the standbys keep their connections',
+    'How the traffic returns from the standbys (`standby: true`) to the other realservers.',
+    '{ after: 1m, connections: reset }',
+  ),
   slow_start: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',

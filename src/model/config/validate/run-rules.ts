@@ -13,6 +13,7 @@ import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
+import { ROLE_AND_STANDBY_RULES } from './role-and-standby-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { SCHEDULER_RULES } from './scheduler-rules.ts';
 import { SORRY_AND_QUORUM_RULES } from './sorry-and-quorum-rules.ts';
@@ -45,6 +46,7 @@ const RULES: readonly Rule[] = [
   ...IN_PATH_RULES,
   ...NAT_RULES,
   ...SORRY_AND_QUORUM_RULES,
+  ...ROLE_AND_STANDBY_RULES,
   ...CONNECTION_SYNC_RULES,
   ...ALERT_RULES,
 ];

@@ -29,12 +29,12 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
-    if (!refusesClientsAtWeightZero(service) || onFail.action !== 'quiesce') continue;
+    if (!refusesClientsAtWeightZero(service) || onFail.action === 'remove') continue;
     const isExplicit = findClosestNode(root, ['services', name, 'on_fail', 'action']).path.endsWith('.action');
     const steps = isExplicit ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
     report(
       steps,
-      `scheduler ${scheduler} without fallback refuses the clients whose hash selects a failed realserver, because \`action: quiesce\` keeps that realserver in the table with weight 0`,
+      `scheduler ${scheduler} without fallback refuses the clients whose hash selects a failed realserver, because \`action: ${onFail.action}\` keeps that realserver in the table with weight 0`,
       {
         expected: scheduler === 'dh' ? 'on_fail: { action: remove }' : 'fallback: true, or on_fail: { action: remove }',
       },
@@ -49,9 +49,8 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
  */
 function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
-    if (!waitsForPersistentClients(service) || service.onFail.action !== 'quiesce') continue;
-    const message =
-      'with `drain.persistent: wait`, persistent clients would stay on a failed realserver, because `action: quiesce` only sets its weight to 0';
+    if (!waitsForPersistentClients(service) || service.onFail.action === 'remove') continue;
+    const message = `with \`drain.persistent: wait\`, persistent clients would stay on a failed realserver, because \`action: ${service.onFail.action}\` ${service.onFail.action === 'reset' ? 'keeps it in the table with weight 0' : 'only sets its weight to 0'}`;
     report(['services', service.name, 'on_fail', 'action'], message, {
       expected: 'action: remove, or drain: { persistent: move }',
     });
@@ -68,7 +67,7 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
     const { name, scheduler, onFail } = service;
     const reportAfter = (message: string, hint: ProblemHint): void =>
       report(['services', name, 'on_fail', 'after'], message, hint);
-    if (onFail.afterMs === 0) continue;
+    if (onFail.afterMs === 0 || onFail.action === 'reset') continue;
     if (onFail.action === 'quiesce') {
       const expected = 'action: remove, or more `retries` in the checks';
       reportAfter('the delay set in `after` has no effect with `action: quiesce`, which sets weight 0 immediately', {
@@ -96,7 +95,7 @@ function checkRemovalDelay({ config, report }: RuleContext): void {
   }
 }
 
-function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceConfig): boolean {
+export function refusesClientsAtWeightZero({ scheduler, schedulerFallback }: ServiceConfig): boolean {
   return HASH_SCHEDULERS.includes(scheduler) && !schedulerFallback;
 }
 

@@ -70,3 +70,58 @@ describe('a service whose realservers all fail at once', () => {
     expect(NAMES.filter((name) => isKeptByFailOpen(health, name))).toEqual(['b', 'c']);
   });
 });
+
+describe('standbys', () => {
+  const rules = { ...RULES, failBackAfterMs: 30_000 };
+  /** A capital letter is a standby. `-` marks a realserver as down, `?` as unchecked, and `0` as drained. */
+  const parse = (text, sinceMs) =>
+    text.split(' ').map(([name, mark]) => ({
+      ...member(name, { '-': 'down', '?': 'unknown' }[mark] ?? 'up'),
+      ...(name < 'a' && { isStandby: true }),
+      weight: mark === '0' ? 0 : 1,
+      sinceMs,
+    }));
+  /** Applies an update every 20 s, and returns who serves after each. */
+  function play(updates, changes = {}) {
+    let health = createServiceHealth(0);
+    return updates.map((text, index) => {
+      const nowMs = index * 20_000;
+      health = updateServiceHealth(health, { ...rules, ...changes }, parse(text, nowMs), 'up', nowMs);
+      return health.isSorryActive ? 'sorry' : [...health.servingSince.keys()].join('');
+    });
+  }
+
+  it.each([
+    [
+      'serve alone until the fail-back',
+      ['a b S', 'a- b S', 'a- b- S', 'a b- S', 'a b S', 'a b S'],
+      ['ab', 'b', 'S', 'S', 'S', 'ab'],
+    ],
+    [
+      'wait again if the normal ones fail again',
+      ['a- S', 'a S', 'a- S', 'a S', 'a S', 'a S'],
+      ['S', 'S', 'S', 'S', 'S', 'a'],
+    ],
+    ['give the traffic back at once when they fail', ['a- S', 'a S', 'a S-'], ['S', 'S', 'a']],
+    ['give the traffic back at once when they are drained', ['a0 S', 'a S', 'a S0'], ['S', 'S', 'a']],
+    ['do not start on missing results', ['a? S', 'a S'], ['', 'a']],
+    ['come before fail-open', ['a b c d e S', 'a- b- c- d- e- S'], ['abcde', 'S']],
+    ['leave fail-open to the normal ones', ['a b S', 'a- b- S-'], ['ab', 'ab']],
+  ])('%s', (_name, updates, expected) => expect(play(updates)).toEqual(expected));
+
+  it('come before the sorry server', () => {
+    expect(play(['a S', 'a- S', 'a- S-'], { hasSorry: true })).toEqual(['a', 'S', 'sorry']);
+  });
+
+  it('join the remaining realservers below the quorum, whatever its hysteresis', () => {
+    const quorum = { weight: 2, hysteresis: 1 };
+    const updates = ['a b S T', 'a b- S T', 'a b S T', 'a b S T', 'a b S T'];
+    expect(play(updates, { quorum })).toEqual(['ab', 'aST', 'aST', 'aST', 'ab']);
+  });
+});
+
+it('gives no traffic to a realserver whose role is unknown, even with start: up', () => {
+  const members = ['up', 'unknown', 'down'].map((role) => ({ ...member(role, 'unknown'), role }));
+  const health = updateServiceHealth(createServiceHealth(0), { ...RULES, startsUp: true }, members, 'up', 0);
+  expect([...health.servingSince.keys()]).toEqual(['up']);
+});

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   buildDesiredTable,
+  DEFAULT_POLICY,
   type RealserverHealth,
   type ServicePolicy,
 } from '../../../../src/agent/ipvs/table/desired-table.ts';
@@ -26,7 +27,7 @@ function createCacheHarness(service: string, verdict: RealserverHealth['verdict'
      * @returns whether the table is the same object as before
      */
     after(ms: number): boolean {
-      const policy: ServicePolicy = { isFailOpen: () => false, servedMs: () => ms, isSorryActive: false };
+      const policy: ServicePolicy = { ...DEFAULT_POLICY, servedMs: () => ms };
       const inputs = { getHealth: () => ({ verdict, forMs: ms }), policy: () => policy, overrides: [], wallMs: 0 };
       const before = table;
       table = cache.getTable(services, inputs, () => revision);

@@ -1,10 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredTable, type ServicePolicy } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import {
+  buildDesiredTable,
+  DEFAULT_POLICY,
+  type ServicePolicy,
+} from '../../../../src/agent/ipvs/table/desired-table.ts';
 import type { Override } from '../../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey } from '../../../../src/agent/wire/ipvs.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';
 
-const SERVES: ServicePolicy = { isFailOpen: () => false, servedMs: () => 0, isSorryActive: true };
+const SERVES: ServicePolicy = { ...DEFAULT_POLICY, servedMs: () => 0, isSorryActive: true };
 const DRAINED: Override = {
   realserver: 'web1',
   service: null,

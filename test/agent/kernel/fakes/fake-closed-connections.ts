@@ -14,6 +14,18 @@ export class FakeClosedConnections implements ClosedConnections {
     this.sweeps.push(rules.flatMap(({ networks }) => networks));
   }
 
+  /** The filter of each request to expire selected entries, and of each reset of clients. */
+  readonly selections = [];
+  readonly resets = [];
+
+  async expireSelected(select): Promise<void> {
+    this.selections.push(select);
+  }
+
+  async prepareReset(select) {
+    return () => void this.resets.push(select);
+  }
+
   async expire(vips: readonly Address[], endpoint: SyncEndpoint): Promise<void> {
     this.requests.push({ vips, ...endpoint });
   }

@@ -110,13 +110,13 @@ export class FakeIpvs implements Ipvs {
     this.#entries = null;
   }
 
-  /** Counts a client's packet, and keeps one connection open on each destination. */
+  /** Counts a client's packet, and keeps one connection open on each destination that has a weight. */
   countPacket(service: string): void {
     const found = this.#services.get(service);
     if (found === undefined) return;
     found.entry = { ...found.entry, stats: { ...found.entry.stats, inPackets: found.entry.stats.inPackets + 1 } };
     for (const [key, entry] of found.destinations)
-      if (entry.active === 0) this.setCounters(service, key, { active: 1 });
+      if (entry.active === 0 && entry.destination.weight > 0) this.setCounters(service, key, { active: 1 });
     this.#entries = null;
   }
 

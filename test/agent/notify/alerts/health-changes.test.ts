@@ -13,6 +13,7 @@ const plan = {
     { service: 'http', realserver: 'web1', probes: ['a', 'b'] },
     { service: 'http', realserver: 'web2', probes: ['c'] },
   ],
+  probes: new Map(),
 } as unknown as ProbePlan;
 
 const snapshot = (a: HealthStatus, b: HealthStatus, c: HealthStatus) => {
@@ -81,4 +82,13 @@ describe('health changes between two snapshots', () => {
     expect(findHealthChanges(kept, snapshot('up', 'up', 'up'))).toEqual([]);
     expect(findHealthChanges(kept, snapshot('up', 'up', 'down')).map(({ from }) => from)).toEqual(['up']);
   });
+});
+
+it('reports the loss of a role only if it leaves the service empty', () => {
+  const roles = { ...plan, probes: new Map(['b', 'c'].map((key) => [key, { check: { role: true } }])) };
+  const take = (b, c) => buildHealthSnapshot(roles, (key) => ({ verdict: { a: 'up', b, c }[key], lastError: 'no' }));
+  expect(findHealthChanges(take('up', 'down'), take('down', 'up'))).toEqual([]);
+  expect(findHealthChanges(take('up', 'down'), take('down', 'down'))).toEqual([
+    { realserver: null, service: 'http', from: 'up', to: 'down', cause: 'no healthy realserver has the role' },
+  ]);
 });

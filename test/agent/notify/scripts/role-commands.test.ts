@@ -35,6 +35,7 @@ class Director {
       ...createRuntime({ clock: this.clock, fs: this.fs, journal: new Journal(() => {}, Date.now) }),
       runProgram: async ({ run: [program] }) => this.#run(program),
       createChannels: () => [{ name: 'webhook', target: 'test', batchDelayMs: 0, pauseMs: 0, maxBatchSize: 9, send }],
+      policies: { listWithStandbys: () => this.standbys ?? new Map() },
       listAlertingTrackers: () => this.trackers,
       stateFolder: '/state',
       runtimeFolder: '/run',
@@ -212,4 +213,13 @@ it('alerts once for a tracker, and ends the alert when the tracker is removed', 
   own.trackers = [];
   await own.pass(1);
   await expect.poll(() => own.alerts).toEqual(['tracker down', 'tracker up']);
+});
+
+it('alerts while the standbys of a service serve', async () => {
+  const own = new Director({});
+  for (const standbys of [null, { sinceMs: 0 }, null]) {
+    own.standbys = new Map([['db', { quorum: 'up', standbys }]]);
+    await own.pass(2);
+  }
+  await expect.poll(() => own.alerts).toEqual(['standby serving', 'standby waiting']);
 });

@@ -195,8 +195,8 @@ services:
     mode: dr
     weight: 3
     interval: 2s
-#! 12:5: services.http.weight: unknown key 'weight' (expected the key `weight` under services.http.realservers, as in `weight: 10`)
-#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
+#! 12:5: services.http.weight: unknown key 'weight' (expected the key `weight` under services.http.realservers, as in `realservers: [{ name: NAME, weight: 10 }]`)
+#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
 --- # a typing error that is also a word of keepalived keeps its suggestion
 cluster: c
 directors:
@@ -228,5 +228,5 @@ services:
     listen: 192.0.2.100:80
     mode: dr
     checks: [{ tcp: 80, type: A, virtualhost: www }]
-#! 12:25: services.http.checks[0].type: unknown key 'type' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via; did you mean 'tcp'?)
-#! 12:34: services.http.checks[0].virtualhost: unknown key 'virtualhost' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via)
+#! 12:25: services.http.checks[0].type: unknown key 'type' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via, role; did you mean 'tcp'?)
+#! 12:34: services.http.checks[0].virtualhost: unknown key 'virtualhost' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via, role)

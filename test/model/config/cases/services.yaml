@@ -197,7 +197,7 @@ services:
   x: { listen: 10.0.0.9:80, mode: drr, persistance: 5m }
   y: { listen: 10.0.0.99:80, mode: dr }
 #! 5:35: services.x.mode: 'drr' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
-#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
+#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
 #! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # unreachable sorry servers and an unreachable quorum
 cluster: a
@@ -209,6 +209,7 @@ services:
   z: { listen: 10.0.0.9:82, mode: dr, sorry: { address: 10.0.0.3, port: 82 }, quorum: { weight: 2 } }
   w: { listen: 10.0.0.9:83, mode: dr, sorry: { address: "2001:db8::3", mode: nat } }
   v: { listen: 10.0.0.9:0, mode: dr, persistence: { timeout: 1m }, sorry: { address: 10.0.0.3, checks: [{ tcp: true }, { tcp: 80 }] } }
+#! 5:57: warning: services.x.sorry.address: the sorry server is also the realserver web1 of this service, so it gets connections all the time (expected for a standby, `realservers: [{ name: web1, standby: true }]` and no `sorry`)
 #! 5:77: warning: services.x.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 2 + 1, but all realservers together have only 2
 #! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected mode: nat; alternatively, remove `port` from the sorry server)
 #! 6:89: warning: services.y.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 3, but all realservers together have only 2

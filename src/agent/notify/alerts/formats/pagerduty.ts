@@ -39,7 +39,7 @@ export function opensIncident(change: Change): boolean {
 function getSeverity({ kind, to }: Change): string | null {
   if (to === 'down') return kind === 'service' ? 'critical' : 'error';
   if (to === 'FAULT' || to === 'failed') return 'error';
-  if (to === 'STOP') return 'warning';
+  if (to === 'STOP' || to === 'serving') return 'warning';
   return to === 'test' ? 'info' : null;
 }
 

@@ -56,6 +56,11 @@ export function buildCheckerBlock(
     path,
     'rise is not supported; keepalived marks a realserver up after one successful check',
   );
+  unsupported.addIf(
+    check.role === true,
+    path,
+    'role is not supported; keepalived treats a realserver without the role as failed',
+  );
   const keyword = CHECK_KEYWORDS[check.kind].words;
   const write = createKeyWriter(CHECK_KEYWORDS[check.kind], check, () => path, unsupported);
   const own = buildKindLines(check, path, write, unsupported);

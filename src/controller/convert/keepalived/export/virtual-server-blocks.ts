@@ -82,7 +82,7 @@ function buildVirtualServerBlock(
       ...unsupported.formatCommand('quorum_up', quorum.up, notify, `${path}.quorum.up`),
       ...unsupported.formatCommand('quorum_down', quorum.down, notify, `${path}.quorum.down`),
       ...buildSorryLines(service, listener),
-      ...realservers.map((realserver) => buildRealServerBlock(realserver, service, listener, unsupported)),
+      ...realservers.flatMap((own) => (own.standby ? [] : [buildRealServerBlock(own, service, listener, unsupported)])),
     ],
   ];
 }
@@ -169,6 +169,17 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     `keepalived does not load the FTP helper; load the module ip_vs_ftp with ports=${listFtpPorts(service).join()}`,
   );
   report('slow_start', 'on_fail');
+  unsupported.addIf(
+    service.onFail.action === 'reset',
+    `${path}.on_fail.action`,
+    'reset is not supported; keepalived deletes a failed realserver, and its connections hang unless net.ipv4.vs.expire_nodest_conn is 1',
+  );
+  const standbys = service.realservers.flatMap((own) => (own.standby ? own.name : []));
+  unsupported.addIf(
+    standbys.length > 0,
+    `${path}.realservers.standby`,
+    `keepalived has no standbys and no \`fail_back\`, so the export leaves out ${standbys.join(', ')}; a \`sorry_server\` can name one host, without checks`,
+  );
   unsupported.addIf(
     onlyWhenMaster,
     `${path}.only_when_master`,

@@ -1,0 +1,43 @@
+/** Reads from an agent's state which realservers have a role, and which ones wait for their turn. */
+import { memoize } from '../memoize.ts';
+import type { AgentState, CheckState, PolicyState } from './agent-state.ts';
+import { formatUtcTime } from './drain.ts';
+
+export function lacksRole(checks: readonly CheckState[]): boolean {
+  return checks.some(({ verdict }) => verdict === 'no-role');
+}
+
+/** Lists the realservers that pass all checks of a service that has role checks. Returns null for other services. */
+export function listRoleHolders(checks: readonly CheckState[]): string[] | null {
+  if (!checks.some(({ role }) => role)) return null;
+  return [...Map.groupBy(checks, ({ realserver }) => realserver)]
+    .filter(([, own]) => own.some(({ role }) => role) && own.every(({ verdict }) => verdict === 'up'))
+    .map(([realserver]) => realserver);
+}
+
+const indexStandbys = memoize(
+  (all: readonly PolicyState[]) => new Map(all.map(({ name, standbys }) => [name, standbys])),
+);
+
+export function findStandbys({ policies }: AgentState, service: string | null): PolicyState['standbys'] {
+  return policies && indexStandbys(policies).get(service ?? '');
+}
+
+/** Whether a list of destination labels has the realserver, with any port unless one is given. */
+export function isListed(labels: readonly string[] | undefined, realserver: string, port?: number): boolean {
+  const hasPort = (label: string): boolean =>
+    port === undefined ? label.startsWith(`${realserver}:`) : label === `${realserver}:${port}`;
+  return labels?.some((label) => label === realserver || hasPort(label)) ?? false;
+}
+
+/** Says why a realserver has weight 0 although it is no fault, or returns undefined. */
+export function explainWaiting(state: AgentState, realserver: string, service: string): string | undefined {
+  const checks = state.checks.filter((check) => check.service === service && check.realserver === realserver);
+  if (checks.some(({ verdict }) => verdict === 'down')) return undefined;
+  if (lacksRole(checks)) return 'it does not have the role';
+  const standbys = findStandbys(state, service);
+  if (!isListed(standbys?.waiting, realserver)) return undefined;
+  return standbys?.failBackAt == null
+    ? 'it is a standby, and the other realservers serve'
+    : `the standbys serve until ${formatUtcTime(standbys.failBackAt)} UTC (fail_back.after)`;
+}
