@@ -1,6 +1,6 @@
 /**
- * Formats alarms and notes about quorum, standbys, sorry servers, fail-open and slow start, which explain the weights in the IPVS
- * table.
+ * Formats alarms and notes about quorum, roles, standbys, sorry servers, fail-open and slow start, which explain the
+ * weights in the IPVS table.
  */
 
 import { abbreviateNames } from '../repeated-lines.ts';

@@ -72,7 +72,7 @@ export interface ServiceRules {
   readonly failBackAfterMs?: number | undefined;
 }
 
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_REALSERVERS: ReadonlySet<string> = new Set();
 
 /** Returns the initial health state of a service, before the first update. */
 export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealth> = {}): ServiceHealth {
@@ -83,7 +83,7 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
     healthyWeight: { alive: 0, undecided: 0 },
     failOpen: INITIAL_FAIL_OPEN_STATE,
     standbys: null,
-    waiting: NOBODY,
+    waiting: NO_REALSERVERS,
     isSorryActive: false,
     servingSince: new Map(),
     ...adopted,
@@ -139,7 +139,7 @@ export function updateServiceHealth(
   };
 }
 
-/** Leaves out the realservers that must get no traffic, whatever their health: drained ones, and those without the role. */
+/** Leaves out the drained realservers and those without the role, which get no traffic even if they are healthy. */
 export function listEligible(members: readonly ServiceMember[]): ServiceMember[] {
   return members.filter(({ weight, role }) => weight > 0 && role !== 'down');
 }
@@ -166,7 +166,7 @@ function takeTurns(
   { isUp, isServing }: { readonly isUp: MemberTest; readonly isServing: MemberTest },
   nowMs: number,
 ): Pick<ServiceHealth, 'standbys' | 'waiting'> {
-  if (failBackAfterMs === undefined) return { standbys: null, waiting: NOBODY };
+  if (failBackAfterMs === undefined) return { standbys: null, waiting: NO_REALSERVERS };
   const isInterim = ({ name, isStandby }: ServiceMember): boolean => isStandby || before.servingSince.has(name);
   const inputs = {
     needed: quorum.weight,

@@ -1,7 +1,7 @@
 /**
- * Decides when the standbys of a service serve. They join while the normal realservers weigh less than the quorum, and
- * leave `fail_back.after` later than those have it again. The hysteresis of the quorum does not apply, so that directors
- * with the same check results end with the same realservers. Does no I/O.
+ * Decides when the standbys of a service serve. They join while the normal realservers weigh less than the quorum.
+ * They leave when the normal ones have had the quorum for `fail_back.after`. The hysteresis of the quorum does not
+ * apply, so that directors with the same check results end with the same realservers. Does no I/O.
  */
 import { evaluateHealthyWeight, type HealthyWeight } from './service-tracker.ts';
 

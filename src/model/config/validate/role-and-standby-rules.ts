@@ -21,7 +21,9 @@ function checkStandbys(service: ServiceConfig, context: RuleContext): void {
   const { report, rawServices } = context;
   const standby = realservers.find((own) => own.standby);
   if (standby === undefined) {
-    if (rawServices.get(name)?.fail_back === undefined) return;
+    const raw = rawServices.get(name);
+    // `fail_back` is the same for all directors, and one with other realservers may need it.
+    if (raw?.fail_back === undefined || raw.per_director.some(([, own]) => own['realservers'] !== undefined)) return;
     report(['services', name, 'fail_back'], '`fail_back` has no effect, because the service has no standby', {
       severity: 'warning',
       expected: 'a realserver with `standby: true`, or no `fail_back`',

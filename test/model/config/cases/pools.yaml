@@ -139,3 +139,9 @@ vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22, standby: true } }
 services: { db: { listen: 10.0.0.9:80, mode: dr } }
 #! 4:64: realservers.db2.standby: unknown key 'standby' (expected the key `standby` under services.NAME.realservers, as in `realservers: [{ name: NAME, standby: true }]`)
+--- # fail_back for a standby that only one director has
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
+realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
+services: { db: { listen: 10.0.0.9:80, mode: dr, fail_back: { after: 1m }, per_director: { lb2: { realservers: [db1, { name: db2, standby: true }] } } } }
