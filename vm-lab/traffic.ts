@@ -1,4 +1,5 @@
 /** Runs the load generator in the client namespace and collects its reports. */
+
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -7,6 +8,7 @@ import { CLIENT_SOURCES, CLIENT_SOURCES6 } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
 import type { RequestsPlan, RequestsReport } from './load/fixed-rate-requests.ts';
 import type { LongLivedConnectionsPlan, LongLivedConnectionsReport } from './load/long-lived-connections.ts';
+import type { Outcome } from './load/request-statistics.ts';
 import type { RequestGroup, SequentialRequestsReport } from './load/sequential-requests.ts';
 import { buildClientPrefix } from './namespace.ts';
 import type { Lab } from './open-running-lab.ts';
@@ -20,6 +22,8 @@ const MAX_RECORDED_FAILURES = 1_000;
  */
 const SEQUENTIAL_PORTS = { first: 10_000, count: 50_000 };
 
+type Times = Pick<Outcome, 'startedMs' | 'endedMs'>;
+
 export interface Traffic<Report> {
   /**
    * Returns the latest statistics, which arrive several times per second. Returns undefined until the first statistics
@@ -30,7 +34,9 @@ export interface Traffic<Report> {
    * The start time and cause of each failed request, in order of completion. The list has at most
    * `MAX_RECORDED_FAILURES` entries.
    */
-  readonly failures: readonly { readonly startedMs: number; readonly cause: string }[];
+  readonly failures: readonly (Times & { readonly cause: string })[];
+  /** The same for the requests that took longer than `delayedAfterMs`. */
+  readonly delays: readonly Times[];
   /**
    * Resolves when the statistics satisfy the predicate.
    * @throws LabError on timeout, or if the traffic ends first
@@ -154,7 +160,8 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   ];
   const child = spawn(file, args, { stdio: ['pipe', 'pipe', 'pipe'] });
   let latest: Report | undefined;
-  const failures: { startedMs: number; cause: string }[] = [];
+  const recorded: Record<string, (Times & { cause: string })[]> = { failure: [], delay: [] };
+  const { failure: failures = [], delay: delays = [] } = recorded;
   let ended = false;
   const watchers = new Set<() => void>();
   const { promise: report, resolve, reject } = Promise.withResolvers<Report>();
@@ -165,7 +172,8 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   });
   createInterface({ input: child.stdout }).on('line', (line) => {
     const { kind, ...stats } = JSON.parse(line);
-    if (kind === 'failure' && failures.length < MAX_RECORDED_FAILURES) failures.push(stats);
+    const list = recorded[kind];
+    if (list !== undefined && list.length < MAX_RECORDED_FAILURES) list.push(stats);
     if (kind !== 'tick' && kind !== 'report') return;
     latest = stats;
     if (kind === 'report') resolve(stats);
@@ -180,6 +188,7 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   return {
     latest: () => latest,
     failures,
+    delays,
     report,
     stop: () => {
       child.stdin.end();

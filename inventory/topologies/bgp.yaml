@@ -21,6 +21,8 @@ bgp:
 
 sync: { interface: eth2, id: 7 }
 
+check_defaults: { interval: 1s }          # `suspect` has no effect with the scheduler mh
+
 services:
   http:
     listen: 10.77.9.100:80

@@ -13,6 +13,8 @@ realservers:
 vrrp:
   public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2] }
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     fwmark: { mark: 5, external: true }

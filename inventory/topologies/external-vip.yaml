@@ -13,6 +13,8 @@ realservers:
 
 external_vips: [10.77.1.120]
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     listen: 10.77.1.120:80

@@ -12,6 +12,8 @@ realservers:
 vrrp:
   public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2] }
 
+check_defaults: { interval: 1s }          # `suspect` has no effect with persistence
+
 services:
   ftp:
     listen: [10.77.1.100:20-21, 10.77.1.100:30000-30999]   # active data, control, and passive data

@@ -17,6 +17,8 @@ vrrp:
 sync_groups:
   both: [outside, inside]               # the inside gateway address fails over together with the outside VIPs
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     listen: "[fd77:1::100]:80"          # an IPv6 address needs brackets, so YAML needs quotes

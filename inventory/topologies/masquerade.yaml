@@ -17,6 +17,8 @@ vrrp:
 sync_groups:
   both: [outside, inside]
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     listen: 10.77.1.101:80

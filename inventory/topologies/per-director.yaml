@@ -18,6 +18,8 @@ scripts:
 vrrp:
   public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2], track: { scripts: [backend] } }
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     listen: 10.77.1.100:80

@@ -12,6 +12,8 @@ realservers:
 vrrp:
   public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2] }
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   media:
     listen: [10.77.1.100:80, 10.77.1.100:30000-30999, 10.77.1.100:30000-30999/udp]

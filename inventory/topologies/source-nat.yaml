@@ -13,6 +13,8 @@ realservers:
 vrrp:
   outside: { vrid: 61, vips: [10.77.1.101], prefer: [lb1, lb2] }
 
+check_defaults: { interval: 1s, suspect: true }
+
 services:
   http:
     listen: 10.77.1.101:80

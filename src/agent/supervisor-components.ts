@@ -149,6 +149,7 @@ export class Components {
           : createViaVipProbe(spec, this.ipvsController.probePaths, createProbe),
       onResult: (cause) => this.ipvsController.scheduleReconcile(cause),
       onHealthChange,
+      onDoubtChange: () => this.ipvsController.scheduleSuspects(),
       getNotifiedQuorum: (service) => this.notifications.services.getNotifiedQuorum(service),
       onEvent: ({ level, code, message, service }) => journal.record(level, code, message, { service: service.name }),
       onSummary: ({ level, code, message, service }) => journal.print(level, code, message, { service: service.name }),

@@ -22,6 +22,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   'scale-out': async () => (await import('./scale-out/scale-out.ts')).benchScaleOut(),
   top: async (args) => (await import('./top/top.ts')).benchTop(args),
   memory: async (args) => (await import('./memory/memory.ts')).benchMemory(args),
+  realserver: async (args) => (await import('./realserver/realserver.ts')).benchRealserver(args),
   checks: async (args) => (await import('./checks/checks.ts')).benchChecks(args),
 };
 

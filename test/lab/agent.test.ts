@@ -3,7 +3,7 @@
  * supervisor itself.
  */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
@@ -12,8 +12,9 @@ import { collectRates } from '../../src/model/status/traffic-rates.ts';
 import { tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
 import { retryBecause } from '../retry.ts';
-import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -55,7 +56,7 @@ async function applyWithCheckTiming(): Promise<void> {
   const defaults = `check_defaults: { interval: ${intervalMs}ms, timeout: ${timeoutMs}ms, retries: ${retries}, retry_delay: ${retryDelayMs}ms }`;
   folder = await mkdtemp(join(tmpdir(), 'timed-'));
   const path = join(folder, 'timed.yaml');
-  await writeFile(path, `${await readFile(topologyPath('dr'), 'utf8')}\n${defaults}\n`);
+  await writeFile(path, `${readWithDefaultTiming('dr')}\n${defaults}\n`);
   const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
   if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
 }

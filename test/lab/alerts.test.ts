@@ -1,4 +1,5 @@
 /** Tests alerts from real directors to a receiver on the lab's client, starting with a cluster of release 0.1.0. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +8,8 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { lvsctl, sh, topologyPath } from './cluster-commands.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
+import { lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
@@ -27,7 +29,7 @@ const receiver = new AbortController();
 let received = '';
 
 const writeTopology = (keys: string) =>
-  writeFileSync(path, `${readFileSync(topologyPath('dr'), 'utf8')}alerts:\n  webhook: { ${keys} }\n`);
+  writeFileSync(path, `${readWithDefaultTiming('dr')}alerts:\n  webhook: { ${keys} }\n`);
 const listEvents = (): string[] =>
   received
     .split('\n')

@@ -10,6 +10,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['random-faults'],
   ['maintain'],
   ['trust'],
+  ['suspects'],
   ['many-instances'],
   ['many-services'],
   ['many-connections'],

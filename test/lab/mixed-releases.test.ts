@@ -1,21 +1,16 @@
 /** Tests a pair in the middle of an upgrade: lb1 still runs an earlier release, and lb2 runs this release. */
-
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { execa } from 'execa';
-import { beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import type { RELEASED_COMMITS } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import {
-  findArpResponders,
-  findVipOwners,
-  lvsctl,
-  sendRequests,
-  sh,
-  topologyPath,
-  withoutVrrpRestart,
-} from './cluster-commands.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
+import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, withoutVrrpRestart } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
@@ -24,7 +19,10 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REQUEST_TIMEOUT_MS = 5_000;
 const CONNECTIONS = 20;
-const path = topologyPath('dr');
+const folder = mkdtempSync(join(tmpdir(), 'mixed-'));
+const path = join(folder, 'topology.yaml');
+writeFileSync(path, readWithDefaultTiming('dr'));
+afterAll(() => rmSync(folder, { recursive: true }));
 
 beforeAll(() => installMixedPair('0.1.0'), 900_000);
 

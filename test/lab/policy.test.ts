@@ -1,12 +1,14 @@
 /**
- * Tests how a service reacts to realserver failures on real kernels: sorry server, quorum, fail-open and slow start.
+ * Tests how a service reacts to realserver failures on real kernels: sorry server, quorum and fail-open.
  */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
-import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
+import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 /** Needs a fresh lab: the sorry server replaces a realserver only after the connections of other tests have expired. */
@@ -26,7 +28,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Applies dr.yaml with fast checks and additional keys in its service. */
 async function applyWithServiceKeys(...lines: readonly string[]): Promise<void> {
-  const text = await readFile(topologyPath('dr'), 'utf8');
+  const text = readWithDefaultTiming('dr');
   const path = join(folder, 'topology.yaml');
   const checks = 'check_defaults: { interval: 1s, timeout: 1s, retries: 1, retry_delay: 200ms, rise: 2 }\n';
   await writeFile(path, `${checks}${text}${lines.map((line) => `    ${line}\n`).join('')}`);
@@ -108,16 +110,4 @@ it('fail-open keeps both realservers in the table when their checks fail at the 
       (state) => !state.includes('traffic is still sent to them (fail_open)'),
       FLAPPING_TIMEOUT_MS,
     );
-});
-
-it('slow start raises a weight in the kernel step by step', async () => {
-  await applyWithServiceKeys('slow_start: 10s');
-  try {
-    await controlNginx('stop', 'web2');
-    await waitForWeights('1=1 2=0');
-  } finally {
-    await controlNginx('start', 'web2');
-  }
-  await waitForWeights('1=1 2=1');
-  await waitForWeights('1=1 2=2');
 });

@@ -1,4 +1,5 @@
 /** Tests that a change undoes itself if lvsctl or a director dies before it is confirmed. All timers are the defaults. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { findVipOwners, lvsctl, situationPath, topologyPath } from './cluster-commands.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
+import { findVipOwners, lvsctl, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -193,7 +195,7 @@ describe('with VRRP, in DR and NAT', () => {
 
 describe('with BGP', () => {
   const lab = labForTests({ scaleOut: true, fresh: true });
-  const text = readFileSync(topologyPath('bgp'), 'utf8').replace('    mode: dr\n', '$&    fail_open: false\n');
+  const text = readWithDefaultTiming('bgp').replace('    mode: dr\n', '$&    fail_open: false\n');
   const [good, bad] = [writeTopology('bgp-good', text), writeTopology('bgp-bad', withTypo(text))];
   const readGenerations = (directors) =>
     Promise.all(directors.map(async (director) => (await readState(lab(), director)).config.generation));

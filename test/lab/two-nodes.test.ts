@@ -2,14 +2,16 @@
  * Tests directors that are also realservers. Both machines must serve in every VRRP state, and no packet may travel
  * back and forth between them.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
-import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
+import { readWithDefaultTiming } from '../example-text.ts';
+import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
@@ -27,7 +29,7 @@ function writeTopology(name: string, text: string): string {
   return path;
 }
 
-const example = readFileSync(topologyPath('two-nodes'), 'utf8');
+const example = readWithDefaultTiming('two-nodes');
 const PLAIN = writeTopology('plain', example);
 const MASTER_ONLY = writeTopology('master-only', `${example}    only_when_master: true\n`);
 const MIXED = writeTopology(

@@ -26,7 +26,7 @@ let certificate: Certificate;
 beforeAll(() => {
   certificate = createSelfSignedCertificate();
 });
-const trust = () => createSecureContext({ ca: certificate.cert });
+const trust = async () => createSecureContext({ ca: certificate.cert });
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

@@ -1,13 +1,16 @@
 /**
  * Tests HTTPS checks against servers whose certificates come from a trusted CA but may be invalid for other reasons.
  */
+
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createServer } from 'node:tls';
+import { createServer, getCACertificates } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../src/agent/checks/health/check-state.ts';
+import { loadTrustStore } from '../../src/agent/checks/probes/tls-trust-store.ts';
 import { LoopbackServers } from '../agent/checks/probes/loopback-servers.ts';
 import { buildCheck, buildSpec, createTestProbe } from '../agent/checks/probes/probe-builders.ts';
 
@@ -51,6 +54,29 @@ async function probeOutcome(...args: Parameters<typeof probe>): Promise<string> 
   const result = await probe(...args);
   return result.ok ? 'passed' : result.error;
 }
+
+describe("the system's CAs", () => {
+  it('are those that Node finds', async () => {
+    const toFingerprints = (all) => new Set(all.map((pem) => new X509Certificate(pem).fingerprint256));
+    const { readCas } = await loadTrustStore();
+    expect(toFingerprints(await readCas())).toEqual(toFingerprints(getCACertificates('system')));
+  });
+
+  it('are read again when a CA is removed or added', { timeout: 60_000 }, async () => {
+    const [path, clientCertificate] = [
+      join(folder, 'root.pem'),
+      { cert: join(folder, 'valid'), key: join(folder, 'key') },
+    ];
+    const root = readFileSync(path);
+    const countPassed = async () =>
+      [await probe('valid', {}), await probe('valid', { clientCertificate })].filter(({ ok }) => ok).length;
+    expect(await countPassed()).toBe(2);
+    writeFileSync(path, '');
+    await expect.poll(countPassed, { timeout: 25_000, interval: 200 }).toBe(0);
+    writeFileSync(path, root);
+    await expect.poll(countPassed, { timeout: 25_000, interval: 200 }).toBe(2);
+  });
+});
 
 describe('https', () => {
   it('accepts a valid certificate, and any certificate when verification is off', async () => {

@@ -279,30 +279,32 @@ describe('a rename', () => {
 
 describe('slow start', () => {
   const SLOW = `${NO_FAIL_OPEN}    slow_start: 3s\n`;
+  const SCALED = '127.0.0.21:80=10 127.0.0.22:80=20 127.0.0.23:80=30';
 
   it('raises the weight of a recovered realserver in steps, editing it in place', async () => {
-    const servers = await startServing(SLOW);
+    const servers = await startServing(SLOW, SCALED);
     servers[2]!.behaviour = 'fail';
     await eventually(() => agent.weights()).toContain('127.0.0.23:80=0');
     const from = agent.ipvs.changes.length;
     servers[2]!.behaviour = 'serve';
-    await eventually(() => agent.weights()).toContain('127.0.0.23:80=1');
+    await eventually(() => agent.weights()).not.toContain('127.0.0.23:80=0');
     expect((await policy()).rising).toMatchObject([{ realserver: 'web3', weight: 3 }]);
-    await eventually(() => agent.weights()).toBe(ALL);
+    await eventually(() => agent.weights()).toBe(SCALED);
     const weights = agent.ipvs.changes.slice(from).map((change) => {
       expect(change.op).toBe('set-destination');
       return 'destination' in change && 'weight' in change.destination ? change.destination.weight : null;
     });
-    expect(weights).toEqual([1, 2, 3]);
+    expect(weights).toEqual(weights.toSorted((a, b) => a - b));
+    expect([weights[0], weights.length > 2]).toEqual([1, true]);
   });
 
   it('also applies after an undrain', async () => {
-    await startServing(SLOW);
+    await startServing(SLOW, SCALED);
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     expect(await agent.weights()).toContain('127.0.0.23:80=0');
     await agent.request('POST', '/v1/undrain', { realservers: ['web3'] });
-    expect(await agent.weights()).toContain('127.0.0.23:80=1');
-    await eventually(() => agent.weights()).toBe(ALL);
+    expect(await agent.weights()).toMatch(/127.0.0.23:80=[1-9]$/);
+    await eventually(() => agent.weights()).toBe(SCALED);
   });
 
   it('resumes from the current weight after an agent restart', async () => {
@@ -312,7 +314,7 @@ describe('slow start', () => {
       (own) => own.destination.address === '127.0.0.23',
     ).destination;
     await agent.stop();
-    await agent.ipvs.apply([{ op: 'set-destination', id, destination: { ...found, weight: 2 } }]);
+    await agent.ipvs.apply([{ op: 'set-destination', id, destination: { ...found, weight: 20 } }]);
     const before = agent.ipvs.changes.length;
     await agent.start();
     await eventually(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);

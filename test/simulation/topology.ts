@@ -60,7 +60,9 @@ function buildTopology(settings, generation, vrid, hasTypo) {
       numbers.map((n) => [`lb${n}`, { dip: { eth1: `10.9.0.${n}`, eth2: `10.9.1.${n}` } }]),
     ),
     realservers: Object.fromEntries(realservers),
-    ...(hasFastChecks && { check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms' } }),
+    ...(hasFastChecks && {
+      check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms', suspect: true },
+    }),
     ...(hasServices && { services }),
     ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] } } }),
     ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers, vrid)),

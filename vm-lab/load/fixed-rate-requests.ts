@@ -37,6 +37,8 @@ export interface RequestsPlan {
    * @default 'page'
    */
   readonly expects?: 'page' | 'refusal';
+  /** A request that succeeds after more than this time is reported as delayed. By default, none is. */
+  readonly delayedAfterMs?: number;
 }
 
 export interface RequestsReport extends RequestStatistics {
@@ -53,7 +55,7 @@ export interface RequestsReport extends RequestStatistics {
 
 /**
  * Sends requests until all planned requests are done or `stop` is aborted. `emit` receives the statistics every 100 ms,
- * and receives each failure immediately.
+ * and receives each failure and delay immediately.
  */
 export async function runRequests(
   plan: RequestsPlan,
@@ -72,7 +74,10 @@ export async function runRequests(
     latestBeginMs = Math.max(latestBeginMs, nowMs() - dueMs);
     const outcome = await sendRequest(plan, dueMs);
     statistics = isOver ? addLateOutcome(statistics, outcome) : addOutcome(statistics, outcome);
-    if (outcome.cause === undefined) return;
+    if (outcome.cause === undefined) {
+      if (outcome.endedMs - dueMs > (plan.delayedAfterMs ?? Infinity)) emit({ kind: 'delay', ...outcome });
+      return;
+    }
     failedMs.push(dueMs);
     emit({ kind: 'failure', ...outcome });
   };

@@ -3,9 +3,10 @@
  * second. For an unchanged check, the same object is returned again, so the state stream can skip that check.
  */
 
+import type { CheckTiming } from '../../model/config/checks/shared-keys.ts';
 import type { CheckState } from '../../model/status/agent-state.ts';
 import type { CheckState as ProbeState } from '../checks/health/check-state.ts';
-import { computeDampedRise, isDamped } from '../checks/health/flap-damping.ts';
+import { computeDampedRise, isFlapping } from '../checks/health/flap-damping.ts';
 import { describeProbe, NO_PROBES, type ProbePlan } from '../checks/health/probes-from-config.ts';
 
 export interface CheckSnapshot {
@@ -65,10 +66,10 @@ function buildCheckState(
   const spec = plan.probes.get(key);
   const role = spec?.check.role;
   const verdict = role && current.verdict === 'down' ? 'no-role' : current.verdict;
-  const isFlapping = spec !== undefined && isDamped(current, nowMs);
+  const flaps = spec !== undefined && isFlapping(current, nowMs);
   const isSame =
     before !== undefined &&
-    !isFlapping &&
+    !flaps &&
     before.flapping === undefined &&
     before.verdict === verdict &&
     before.since === since &&
@@ -85,6 +86,10 @@ function buildCheckState(
   if (role) state.role = true;
   if (weight !== null) state.weight = weight;
   if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
-  if (isFlapping) state.flapping = { falls, rise: computeDampedRise(spec.timing, falls) };
+  if (flaps) state.flapping = describeFlapping(spec.timing, falls);
   return state;
+}
+
+function describeFlapping(timing: CheckTiming, falls: number): CheckState['flapping'] {
+  return { falls, rise: computeDampedRise(timing, falls), ...(timing.flapDamping === false && { undamped: true }) };
 }

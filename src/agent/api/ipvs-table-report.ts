@@ -80,7 +80,9 @@ export class TableReport {
       const kernelEntry = entry.destinations[index];
       const previous = before?.state.destinations[destinations.length];
       if (kernelEntry !== undefined)
-        destinations.push(buildDestinationState(kernelEntry, names[index] ?? null, previous));
+        destinations.push(
+          buildDestinationState(kernelEntry, names[index] ?? null, desired?.weightScale ?? 1, previous),
+        );
     }
     const own = getServiceFields(entry);
     const listen = this.#listenersByMark.get(own.mark);
@@ -191,9 +193,11 @@ function getServiceFields({ service }: ServiceEntry): Omit<ServiceState, 'name' 
 function buildDestinationState(
   entry: DestinationEntry,
   name: string | null,
+  weightScale: number,
   before: DestinationState | undefined,
 ): DestinationState {
-  const { address, port, forward, weight } = entry.destination;
+  const { address, port, forward } = entry.destination;
+  const weight = Math.ceil(entry.destination.weight / weightScale);
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
   // Report the forwarding method "bypass" as "local". The kernel uses "bypass" when the dh or sh scheduler finds no

@@ -1,8 +1,9 @@
 /**
- * Builds the section of `GET /v1/state` that shows quorum, standbys, fail-open, sorry server and slow start for each
- * service. Does no I/O.
+ * Builds the section of `GET /v1/state` that shows quorum, standbys, fail-open, sorry server, suspects and slow start
+ * for each service. Does no I/O.
  */
 
+import { getWeightScale } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
@@ -14,8 +15,7 @@ import type { ServiceHealth } from '../checks/health/service-health.ts';
  * @param toEpochMs - converts monotonic ms to epoch ms
  */
 export function buildPolicyState(
-  service: ServiceConfig,
-  health: ServiceHealth,
+  { service, health, suspicions }: { service: ServiceConfig; health: ServiceHealth; suspicions: number },
   sorry: HealthStatus,
   nowMs: number,
   toEpochMs: (monotonicMs: number) => number,
@@ -29,6 +29,7 @@ export function buildPolicyState(
     ...(service.failBack && { standbys: describeStandbys(service, health, toEpochMs) }),
     sorry: service.sorry === null ? null : getSorryState(health, sorry),
     failOpen: open === null ? null : { since: toEpochMs(open.sinceMs), realservers: [...open.held] },
+    ...(suspicions > 0 && { suspects: { realservers: [...health.suspects], count: suspicions } }),
     rising: listSlowStarts(service, health, nowMs, toEpochMs),
   };
 }
@@ -52,16 +53,18 @@ function getSorryState({ isSorryActive }: ServiceHealth, verdict: HealthStatus):
 }
 
 function listSlowStarts(
-  { realservers, slowStartMs }: ServiceConfig,
+  service: ServiceConfig,
   { servingSince }: ServiceHealth,
   nowMs: number,
   toEpochMs: (monotonicMs: number) => number,
 ): PolicyState['rising'] {
+  const { realservers, slowStartMs } = service;
   if (slowStartMs === 0) return [];
+  const scale = getWeightScale(service);
   return realservers.flatMap((destination) => {
     const { weight } = destination;
     const realserver = getDestinationLabel({ realservers }, destination);
     const untilMs = (servingSince.get(realserver) ?? Number.NEGATIVE_INFINITY) + slowStartMs;
-    return weight > 1 && untilMs > nowMs ? [{ realserver, weight, until: toEpochMs(untilMs) }] : [];
+    return weight * scale > 1 && untilMs > nowMs ? [{ realserver, weight, until: toEpochMs(untilMs) }] : [];
   });
 }

@@ -8,14 +8,33 @@ import type { Journal } from '../runtime/journal.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { computeDampedRise } from './health/flap-damping.ts';
 import { describeProbe, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
+import type { ServiceMember } from './health/service-health.ts';
+
+/** A lossy network causes many suspicions, which must not push the other events out of the journal. */
+const SUSPECT_LOG_INTERVAL_MS = 60_000;
 
 export class CheckEvents {
   readonly #journal: Journal;
   readonly #plan: () => ProbePlan;
+  #suspectLoggedMs = Number.NEGATIVE_INFINITY;
+  #unloggedSuspects = 0;
 
   constructor(journal: Journal, plan: () => ProbePlan) {
     this.#journal = journal;
     this.#plan = plan;
+  }
+
+  logSuspect(service: string, { name, doubt }: ServiceMember, nowMs: number): void {
+    if (nowMs - this.#suspectLoggedMs < SUSPECT_LOG_INTERVAL_MS) {
+      this.#unloggedSuspects += 1;
+      return;
+    }
+    const cause = doubt === 'late' ? 'is far later than usual' : 'has failed';
+    const more =
+      this.#unloggedSuspects === 0 ? '' : `; other suspicions since the last such event: ${this.#unloggedSuspects}`;
+    const message = `${name} is suspect in ${service} and gets no new connections, because a probe ${cause}${more}`;
+    this.#journal.log('info', 'check.realserver_suspect', message, { realserver: name.replace(/:\d+$/, ''), service });
+    [this.#suspectLoggedMs, this.#unloggedSuspects] = [nowMs, 0];
   }
 
   /**
@@ -37,7 +56,8 @@ export class CheckEvents {
       return summary;
     }
     const rise = computeDampedRise(spec.timing, falls);
-    const flaps = isDown && falls > 1 ? `; it is flapping and must pass ${rise} checks in a row to come back up` : '';
+    const isDamped = isDown && falls > 1 && spec.timing.flapDamping !== false;
+    const flaps = isDamped ? `; it is flapping and must pass ${rise} checks in a row to come back up` : '';
     const message = `${realserver} is ${verdict} for ${shortenNameList(service)}: check ${describeProbe(spec)} ${outcome}${flaps}`;
     this.#journal.log(
       isDown ? 'warning' : 'notice',

@@ -21,12 +21,14 @@ export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOption
   /** Called when a result may have changed a weight. */
   readonly onResult: (cause: string) => void;
   readonly onHealthChange: () => void;
+  /** Called when a realserver may have become suspect, or may no longer be. */
+  readonly onDoubtChange?: () => void;
 }
 
 export interface CheckChange {
   /** `return`: the configuration was active before. */
   readonly cause: 'start' | 'configuration' | 'return' | 'role';
-  /** The kernel's table, from which new checks get their initial state. */
+  /** The kernel's table with the operator's weights, from which new checks get their initial state. */
   readonly entries: readonly ServiceEntry[];
   readonly renames: Renames;
 }
@@ -73,7 +75,11 @@ export class HealthChecks {
         if (cause !== null) onResult(cause);
       },
     });
-    this.policies = new ServicePolicies({ ...options, prober: this.prober });
+    this.policies = new ServicePolicies({
+      ...options,
+      prober: this.prober,
+      onSuspect: (service, member) => events.logSuspect(service, member, clock.now()),
+    });
   }
 
   get view(): AgentView['checks'] {

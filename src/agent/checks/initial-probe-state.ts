@@ -6,6 +6,7 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
+import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
@@ -72,6 +73,7 @@ export function buildInitialStates(
       ),
     ),
   );
+  const removing = listRemovingWithSuspects(config);
   const { destinations } = plan;
   const initialStates = new Map<string, InitialProbeState>();
   for (const { service, probes, ...destination } of destinations) {
@@ -79,10 +81,10 @@ export function buildInitialStates(
     const id = toRealserverKey(service, realserver);
     const [weight, previous] = [weights.get(id), getPrevious?.(service, realserver)];
     const { ordinary, roles } = splitRoleProbes(plan, probes);
-    const inferred = inferFromWeight(weight, getMissingMs(service));
-    // A replica or a standby has no weight even if it is healthy.
-    const isDoubtful = inferred?.verdict === 'down' && (roles.length > 0 || standbys.has(id));
-    const initial = inferFromPrevious(previous, weight) ?? (isDoubtful ? undefined : inferred);
+    // A replica, a standby or a suspect has no weight even if it is healthy.
+    const mayBeHealthy = roles.length > 0 || standbys.has(id) || (weight === 0 && removing.has(service));
+    const inferred = inferFromWeight(weight, getMissingMs(service), mayBeHealthy);
+    const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
     // Only a realserver that served is presumed to have the role. For the others, the first result decides.
     const keys = initial.verdict === 'up' && !previous?.lacksRole ? probes : ordinary;
@@ -95,8 +97,15 @@ export function buildInitialStates(
       return { verdict: 'unknown', weight: null, forMs: 0, startsUp: true };
     const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
     const setsWeight = verdict === 'up' && check.kind === 'script' && check.setsWeight;
-    return { verdict, weight: setsWeight && weight !== 0 ? weight : null, forMs };
+    return { verdict, weight: setsWeight && weight ? Math.ceil(weight) : null, forMs };
   };
+}
+
+/** Names the services that can have suspects and delete a failed realserver at once, which a suspect must not suffer. */
+function listRemovingWithSuspects({ services }: Config): ReadonlySet<string> {
+  const inputs = { getHealth: () => ({ verdict: 'down', forMs: 0 }) as const, overrides: [], wallMs: 0 };
+  const table = buildDesiredTable({ services: services.filter(canHaveSuspects) }, inputs);
+  return new Set(table.flatMap(({ name, removed }) => (removed.length > 0 ? name : [])));
 }
 
 type KernelWeight = number | 'missing' | undefined;
@@ -114,9 +123,15 @@ function inferFromPrevious(
  * @param missingMs - the downtime to assume if the realserver is missing from the table. It equals the time after which
  * a failed realserver is removed (`on_fail`). If null, a missing realserver is treated as new.
  */
-function inferFromWeight(weight: KernelWeight, missingMs: number | null): InitialProbeState | undefined {
-  if (weight === 'missing') return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
-  return weight === undefined ? undefined : { verdict: weight > 0 ? 'up' : 'down', weight, forMs: 0 };
+function inferFromWeight(
+  weight: KernelWeight,
+  missingMs: number | null,
+  mayBeHealthy: boolean,
+): InitialProbeState | undefined {
+  if (typeof weight === 'number' && weight > 0) return { verdict: 'up', weight, forMs: 0 };
+  if (weight === undefined || mayBeHealthy) return undefined;
+  if (weight === 0) return { verdict: 'down', weight, forMs: 0 };
+  return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
 }
 
 /**

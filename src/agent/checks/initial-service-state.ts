@@ -2,6 +2,7 @@
  * Derives a service's initial state from the IPVS table when the agent starts. Slow starts resume from the kernel's
  * weights, and an active sorry server means that the quorum was lost. Does no I/O.
  */
+import { getWeightScale } from '../../model/config/scheduler-traits.ts';
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
@@ -22,13 +23,14 @@ export function inferServiceHealth(
   nowMs: number,
   notifiedQuorum: Quorum,
 ): Partial<ServiceHealth> {
+  const estimate = createEstimator(service);
   const servingSince = findServingRealservers(service, weights).map(
     ({ name, lowestWeight, weight, hasCheckWeight }): [string, number] => [
       name,
       // A low kernel weight normally means that the realserver is still in slow start. If a health check sets the
       // weight, the check may have chosen that low value. In that case, decide about slow start later, when the check
       // has reported its weight.
-      nowMs - estimateServedMs(lowestWeight, hasCheckWeight ? lowestWeight : weight, service.slowStartMs),
+      nowMs - estimate(lowestWeight, hasCheckWeight ? lowestWeight : weight),
     ],
   );
   const isSorryActive =
@@ -48,6 +50,12 @@ export function inferServiceHealth(
     isSorryActive,
     servingSince: new Map(servingSince),
   };
+}
+
+/** Returns {@link estimateServedMs} for weights in the operator's numbers. */
+function createEstimator(service: ServiceConfig): (current: number, full: number) => number {
+  const scale = getWeightScale(service);
+  return (current, full) => estimateServedMs(Math.round(current * scale), full * scale, service.slowStartMs);
 }
 
 function sharesEntryWithSorry(service: ServiceConfig): boolean {
@@ -79,15 +87,16 @@ export function findCheckControlledWeights(service: ServiceConfig, weights: Kern
  */
 export function resumeSlowStarts(
   health: ServiceHealth,
-  { slowStartMs }: Pick<ServiceConfig, 'slowStartMs'>,
+  service: ServiceConfig,
   adoptedWeights: Map<string, number>,
-  members: readonly Pick<ServiceMember, 'name' | 'weight'>[],
+  members: readonly Pick<ServiceMember, 'name' | 'weight' | 'isPresumedUp'>[],
   nowMs: number,
 ): ServiceHealth {
-  const since = members.flatMap(({ name, weight }): [string, number][] => {
+  const estimate = createEstimator(service);
+  const since = members.flatMap(({ name, weight, isPresumedUp }): [string, number][] => {
     const lowestWeight = adoptedWeights.get(name);
-    return lowestWeight !== undefined && weight > lowestWeight
-      ? [[name, nowMs - estimateServedMs(lowestWeight, weight, slowStartMs)]]
+    return lowestWeight !== undefined && !isPresumedUp && weight > lowestWeight
+      ? [[name, nowMs - estimate(lowestWeight, weight)]]
       : [];
   });
   for (const [name] of since) adoptedWeights.delete(name);

@@ -16,7 +16,7 @@ import {
   updateCheckState,
 } from './health/check-state.ts';
 import { COALESCING, canCoalesce } from './health/probe-batching.ts';
-import { getGraceMs, getProbeTimeoutMs } from './health/probe-deadline.ts';
+import { type Deadline, getFirstDeadline, getNextDeadline, getProbeTimeoutMs } from './health/probe-deadline.ts';
 import { ProbeSchedule } from './health/probe-schedule.ts';
 import { describeProbe, NO_PROBES, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
 import { createCachedClock } from './probes/cached-clock.ts';
@@ -56,6 +56,8 @@ export interface ProberOptions {
   readonly onWeightChange: (spec: ProbeSpec, state: CheckState) => void;
   /** Called when a role check gives another answer than its status says. */
   readonly onRoleDoubt?: (spec: ProbeSpec) => void;
+  /** Called when the `doubt` of a check has changed. */
+  readonly onDoubtChange?: () => void;
 }
 
 /** Initial state of a probe that has not run yet. */
@@ -76,9 +78,7 @@ interface ActiveProbe {
 interface ProbeRun {
   readonly aborter: AbortController;
   readonly startedMs: number;
-  deadlineMs: number;
-  /** Whether the timeout has passed, so that `deadlineMs` is the end of the grace period. */
-  isOverdue: boolean;
+  deadline: Deadline;
 }
 
 export class Prober {
@@ -248,7 +248,7 @@ export class Prober {
     const due = this.#take(nowMs + 1, Number.POSITIVE_INFINITY);
     for (const candidate of this.#take(nowMs + COALESCING.aheadMs, COALESCING.size - due.length)) {
       if (candidate.run === null && canCoalesce(candidate.spec, candidate.state, nowMs)) due.push(candidate);
-      else this.#schedule.set(candidate.spec.key, candidate.run?.deadlineMs ?? candidate.state.nextMs);
+      else this.#schedule.set(candidate.spec.key, candidate.run?.deadline.atMs ?? candidate.state.nextMs);
     }
     return due;
   }
@@ -278,9 +278,9 @@ export class Prober {
   async #run(active: ActiveProbe, pool: ProbePool, startedMs: number): Promise<void> {
     this.#pools[pool].running += 1;
     const aborter = this.#spareAborters.pop() ?? new AbortController();
-    const run = { aborter, startedMs, deadlineMs: startedMs + getProbeTimeoutMs(active.spec), isOverdue: false };
+    const run = { aborter, startedMs, deadline: getFirstDeadline(active.spec, active.state, startedMs) };
     active.run = run;
-    this.#schedule.set(active.spec.key, run.deadlineMs);
+    this.#schedule.set(active.spec.key, run.deadline.atMs);
     let result: ProbeResult | SkippedProbe;
     try {
       result = await active.probe(aborter.signal);
@@ -298,18 +298,20 @@ export class Prober {
     this.#setTimer();
   }
 
-  /** The grace period starts when the timeout is noticed, so that a stall of this process fails no probe. */
   #handleDeadline(active: ActiveProbe, run: ProbeRun, nowMs: number): void {
     const { spec } = active;
-    if (run.isOverdue) {
+    const { kind } = run.deadline;
+    if (kind === 'grace') {
       run.aborter.abort();
       const error = `check ${describeProbe(spec)} did not finish within ${getProbeTimeoutMs(spec)} ms`;
       this.#end(active, run, { ok: false, latencyMs: nowMs - run.startedMs, error, isTimeout: true });
       return;
     }
-    run.isOverdue = true;
-    run.deadlineMs = nowMs + getGraceMs(spec, this.#plan.probes.values());
-    this.#schedule.set(spec.key, run.deadlineMs);
+    run.deadline = getNextDeadline(spec, run, nowMs, this.#plan.probes.values());
+    this.#schedule.set(spec.key, run.deadline.atMs);
+    if (kind !== 'late') return;
+    active.state = { ...active.state, doubt: 'late' };
+    this.#options.onDoubtChange?.();
   }
 
   /** Frees the slot of a run and uses its result. Does nothing if the run has already ended. */
@@ -318,14 +320,17 @@ export class Prober {
     const [{ key }, pool] = [active.spec, getPool(active.spec)];
     active.run = null;
     this.#pools[pool].running -= 1;
+    const { doubt } = active.state;
     this.#finish(key, active, result, run.startedMs);
+    if (active.state.doubt !== doubt) this.#options.onDoubtChange?.();
     this.#runWaiting(pool);
   }
 
   #finish(key: string, active: ActiveProbe, result: ProbeResult | SkippedProbe, startedMs: number): void {
     if ('skipReason' in result) {
       const pauseMs = Math.min(SKIPPED_RETRY_MS, active.spec.timing.intervalMs);
-      active.state = { ...active.state, nextMs: this.#options.clock.now() + pauseMs };
+      // No probe may decide for a long time, so a suspicion must not stay.
+      active.state = { ...active.state, doubt: undefined, nextMs: this.#options.clock.now() + pauseMs };
       this.#schedule.set(key, active.state.nextMs);
       return;
     }

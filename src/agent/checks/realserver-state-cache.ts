@@ -17,6 +17,7 @@ import {
   splitRoleProbes,
 } from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-health.ts';
+import { combineDoubts } from './health/suspects.ts';
 import type { Prober } from './prober.ts';
 
 export interface RealserverStateCacheOptions {
@@ -123,11 +124,13 @@ export class RealserverStateCache {
     const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
     const override = this.#findOverride(service, name);
     const isPresumed = verdict === 'down' && error === null;
+    const doubt = combineDoubts(all.map((key) => prober.getState(key)?.doubt));
     return {
       name: label,
       verdict,
       ...(roles.length > 0 && { role: prober.getCombinedHealth(roles).verdict }),
       ...(destination.standby && { isStandby: true }),
+      ...(doubt && { doubt }),
       sinceMs,
       isPresumed,
       isPresumedUp: verdict === 'up' && all.some((key) => isPresumedUp(prober.getState(key))),
@@ -167,6 +170,7 @@ function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
     left?.sinceMs === right?.sinceMs &&
     left?.weight === right?.weight &&
     left?.lastError === right?.lastError &&
+    left?.doubt === right?.doubt &&
     isRecovering(left) === isRecovering(right) &&
     isPresumedUp(left) === isPresumedUp(right)
   );

@@ -1,10 +1,11 @@
 /**
- * Evaluates the service-level policies (quorum, standbys, fail-open, sorry server, slow start) and keeps their
- * state. The decision logic, which does no I/O, is in checks/health.
+ * Evaluates the service-level policies (quorum, standbys, fail-open, sorry server, suspects, slow start) and keeps
+ * their state. The decision logic, which does no I/O, is in checks/health.
  */
 
 import type { Config } from '../../model/config/config.ts';
 import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
+import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import { buildPolicyState } from '../api/service-policy-report.ts';
@@ -41,6 +42,7 @@ export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   readonly onEvent: (event: ServiceChange) => void;
   /** Called with the same changes, but only once for those that many services have in common. */
   readonly onSummary?: (event: ServiceChange) => void;
+  readonly onSuspect?: (service: string, member: ServiceMember) => void;
   /** Called after evaluating a service whose state may have changed. */
   readonly onEvaluated: (service: ServiceConfig, members: readonly ServiceMember[], health: ServiceHealth) => void;
 }
@@ -52,6 +54,8 @@ interface ServiceRecord {
   /** Replaces `health` as the starting point of the next evaluation. The events still describe the change of `health`. */
   restored?: ServiceHealth | undefined;
   rating?: ServiceRating;
+  /** How often a realserver has become suspect. */
+  suspicions: number;
   /**
    * The realserver weights found in the kernel at agent start-up. They are used to resume slow starts that the restart
    * interrupted. After `untilMs` they are ignored, because any such slow start has ended by then.
@@ -104,7 +108,8 @@ export class ServicePolicies {
           weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, getWeights()),
           untilMs: nowMs + service.slowStartMs,
         };
-        return [service.name, { service, rules: buildRules(service), health, adopted, snapshot: null, reported: null }];
+        const [rules, suspicions] = [buildRules(service), record?.suspicions ?? 0];
+        return [service.name, { service, rules, health, suspicions, adopted, snapshot: null, reported: null }];
       }),
     );
   }
@@ -149,9 +154,19 @@ export class ServicePolicies {
         changes.push(event);
         onEvent(event);
       }
+      this.#countSuspects(record, before, snapshot.members);
       onEvaluated(service, snapshot.members, record.health);
     }
     for (const event of summarizeServiceChanges(changes)) this.#options.onSummary?.(event);
+  }
+
+  #countSuspects(record: ServiceRecord, before: ServiceHealth, members: readonly ServiceMember[]): void {
+    const { suspects } = record.health;
+    if (suspects.size === 0) return;
+    for (const member of members.filter(({ name }) => suspects.has(name) && !before.suspects.has(name))) {
+      record.suspicions += 1;
+      this.#options.onSuspect?.(record.service.name, member);
+    }
   }
 
   /**
@@ -174,6 +189,7 @@ export class ServicePolicies {
       servedMs: (realserver) => nowMs - (health?.servingSince.get(realserver) ?? nowMs),
       isSorryActive: health?.isSorryActive ?? false,
       isWaiting: (realserver) => health?.waiting.has(realserver) ?? false,
+      isSuspect: (realserver) => health?.suspects.has(realserver) ?? false,
       hasFailedBack: health?.standbys === null && health.servingQuorum === 'up',
     };
   }
@@ -194,7 +210,7 @@ export class ServicePolicies {
       // slow start ends after a fixed time without any input changing.
       if (reported?.state.rising.length === 0 && inputs.every((input, index) => input === reported.inputs[index]))
         return reported.state;
-      const state = buildPolicyState(service, health, sorry, nowMs, toEpochMs);
+      const state = buildPolicyState(record, sorry, nowMs, toEpochMs);
       record.reported = { inputs, state };
       return state;
     });
@@ -230,5 +246,6 @@ function buildRules(service: ServiceConfig): ServiceRules {
     startsUp: service.start === 'up',
     hasSorry: service.sorry !== null,
     failBackAfterMs: service.failBack?.afterMs,
+    allowsSuspects: canHaveSuspects(service),
   };
 }

@@ -21,6 +21,7 @@ import type { FwmarkRule } from './table/fwmark-rules.ts';
 import type { InstanceRole } from './table/inactive-master-only-services.ts';
 import {
   PATH_VERIFICATION_CAUSE,
+  SUSPECT_CAUSE,
   TableReconciler,
   type TableReconcilerOptions,
   type TableView,
@@ -164,6 +165,11 @@ export class IpvsController {
     this.#loop.schedule(cause);
   }
 
+  /** Schedules a reconciliation for a change of the suspects, of which a lossy network causes many. */
+  scheduleSuspects(): void {
+    this.#loop.schedulePaced(SUSPECT_CAUSE);
+  }
+
   /** Reconciles the table and waits for the result. */
   reconcile(cause: string): Promise<void> {
     return this.#loop.reconcile(cause);
@@ -277,7 +283,7 @@ export class IpvsController {
     const config = stored && this.#masterOnly.getActiveConfig(stored);
     const plan = stored && config ? buildProbePlan(config, stored.self) : NO_PROBES;
     this.probePaths.configure(plan, stored);
-    this.#options.checks.configure(config, plan, { cause, renames, entries: this.#table.view.entries });
+    this.#options.checks.configure(config, plan, { cause, renames, entries: this.#table.unscaledEntries });
   }
 
   /**

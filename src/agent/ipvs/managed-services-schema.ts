@@ -7,6 +7,7 @@ import type { TableOwnership } from './table/managed-services.ts';
 const entrySchema = z.object({
   drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),
   leaving: dictionary(timeSchema),
+  weightScale: z.optional(z.number().check(z.gte(1))),
 });
 
 export const ownershipSchema = dictionary(entrySchema);

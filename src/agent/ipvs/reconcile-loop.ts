@@ -33,6 +33,11 @@ export class ReconcileLoop {
   readonly #options: ReconcileLoopOptions;
   readonly #mutex = createSemaphore(1);
   #causes: string[] = [];
+  /** The cause of {@link schedulePaced} that no reconciliation has handled yet. */
+  #pacedCause: string | null = null;
+  /** The end of the pause that keeps paced reconciliations within a quarter of the time. null during a reconciliation. */
+  #restedMs: number | null = 0;
+  #cancelPaced: () => void = () => {};
   #cancelTick: () => void = () => {};
   #isStopped = false;
 
@@ -66,6 +71,18 @@ export class ReconcileLoop {
     if (this.#causes.length === 1) void this.#runOnce();
   }
 
+  /** Like {@link schedule}, for a frequent cause. Waits longer if the last reconciliation was slow. */
+  schedulePaced(cause: string): void {
+    if (this.#isStopped || this.#pacedCause !== null) return;
+    this.#pacedCause = cause;
+    this.#setPacedTimer();
+  }
+
+  #setPacedTimer(): void {
+    if (this.#isStopped || this.#pacedCause === null || this.#restedMs === null) return;
+    this.#cancelPaced = this.#options.clock.setTimer(this.#restedMs, () => void this.#runOnce());
+  }
+
   /** Reconciles and waits for the result. */
   async reconcile(cause: string): Promise<void> {
     this.#causes.push(cause);
@@ -94,6 +111,7 @@ export class ReconcileLoop {
   stop(): void {
     this.#isStopped = true;
     this.#cancelTick();
+    this.#cancelPaced();
   }
 
   notifyReconciled(): void {
@@ -114,7 +132,16 @@ export class ReconcileLoop {
 
   async #reconcile(): Promise<void> {
     if (this.#isStopped) return;
-    const causes = this.#causes.splice(0);
-    await this.#options.reconcile(causes.length === 0 ? null : causes.slice(0, 3).join('; '));
+    const { clock, reconcile } = this.#options;
+    const [causes, paced, startedMs] = [this.#causes.splice(0), this.#pacedCause, clock.now()];
+    this.#pacedCause = null;
+    this.#cancelPaced();
+    this.#restedMs = null;
+    try {
+      await reconcile(causes.length === 0 ? paced : causes.slice(0, 3).join('; '));
+    } finally {
+      this.#restedMs = clock.now() + Math.min(3 * (clock.now() - startedMs), MAX_PAUSE_MS);
+      this.#setPacedTimer();
+    }
   }
 }

@@ -11,7 +11,7 @@ import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
 import { applyModeChanges, findModeChanges, type ModeChange } from './mode-change.ts';
 import type { DesiredService } from './table/desired-table.ts';
 import { findRepairs } from './table/external-changes.ts';
-import type { TableOwnership } from './table/managed-services.ts';
+import { removeWeightScales, type TableOwnership } from './table/managed-services.ts';
 import { hasEntriesAtZeroWeight } from './table/reused-source-ports.ts';
 import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
 import { planTableChanges } from './table/table-diff.ts';
@@ -61,6 +61,9 @@ const REMOVE_IMMEDIATELY = { timeoutMs: 0, waitForPersistent: false } as const;
 /** The cause of adding or deleting the services of a path verification. Such routine changes are not logged. */
 export const PATH_VERIFICATION_CAUSE = 'path verification';
 
+/** The cause of changing the weights of suspects, which have their own event. */
+export const SUSPECT_CAUSE = 'the suspects have changed';
+
 export class TableReconciler {
   readonly #options: TableReconcilerOptions;
   /**
@@ -98,6 +101,11 @@ export class TableReconciler {
 
   get view(): TableView {
     return this.#view;
+  }
+
+  /** The table as last read, with the operator's weights. */
+  get unscaledEntries(): readonly ServiceEntry[] {
+    return removeWeightScales(this.#view.entries, this.#owned);
   }
 
   /** A counter that increases whenever the agent changes an IPVS service that it created for its own use. */
@@ -209,7 +217,12 @@ export class TableReconciler {
     const errors = await this.#apply(changes, modeChanges, leavesStaleUdpFlows(changes, desired, entries));
     if (errors.length === 0) this.#setOwnership(owned);
     this.#log.logRepairs([...repairs]);
-    if (reason !== PATH_VERIFICATION_CAUSE || !own.map(getServiceId).every(isInternal))
+    if (reason === SUSPECT_CAUSE)
+      this.#log.logOwnChanges(
+        own.filter(({ op }) => op !== 'set-destination'),
+        null,
+      );
+    else if (reason !== PATH_VERIFICATION_CAUSE || !own.map(getServiceId).every(isInternal))
       this.#log.logOwnChanges(own, reason);
     return [...errors, ...(await this.#finish(await ipvs.read(), desired, leaving))];
   }

@@ -36,15 +36,15 @@ export function countConnections(
 
 /**
  * Returns the realservers that count towards the quorum of a service on one director, as `web1` and as `web1:80`. They
- * have a weight, or get one as soon as they are needed.
+ * have a weight, get one as soon as they are needed, or are only suspect.
  */
 export function findServingRealservers({ ipvs, policies }: AgentState, service: string): Set<string> {
-  const waiting = policies?.find(({ name }) => name === service)?.standbys?.waiting ?? [];
+  const { standbys, suspects } = policies?.find(({ name }) => name === service) ?? {};
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
   const weighted = found.flatMap(({ name, port, weight }) =>
     name !== null && weight > 0 ? [name, formatDestinationLabel({ realserver: name, port })] : [],
   );
-  return new Set([...weighted, ...waiting]);
+  return new Set([...weighted, ...(standbys?.waiting ?? []), ...(suspects?.realservers ?? [])]);
 }
 
 /**

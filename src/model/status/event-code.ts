@@ -50,6 +50,8 @@ export const EVENT_CODES = {
     'The agent could not write the file that stores the firewall marks and source ports of `via: vip` checks.',
   'check.realserver_down': 'A health check of a realserver changed to down.',
   'check.realserver_up': 'A health check of a realserver changed to up.',
+  'check.realserver_suspect':
+    'A realserver gets no new connections, because a probe has failed or is late. This is logged at most once per minute.',
   'check.fail_open_started':
     'Fail-open started: most realservers of a service failed their checks at the same time, so the agent keeps sending traffic to them.',
   'check.fail_open_ended':

@@ -6,7 +6,7 @@ import type { CheckState } from './agent-state.ts';
  * so that services that share a check produce the same text.
  */
 export function formatFlappingAlarm({ realserver, check, flapping }: CheckState): string[] {
-  if (flapping === undefined) return [];
+  if (flapping === undefined || flapping.undamped) return [];
   const { falls, rise } = flapping;
   return [
     `${realserver} is flapping: check ${check} failed ${falls} times recently, and must now pass ${rise} times in a row`,

@@ -28,9 +28,12 @@ export const checkState = z.object({
   certificateUntil: z.number().optional(),
   /**
    * Details about flapping, present only while the check repeatedly changes between up and down. `falls` is the number
-   * of recent failures. `rise` is the number of consecutive successes that the check needs to recover.
+   * of recent failures. `rise` is the number of consecutive successes that the check needs to recover. `undamped` is
+   * present with `flap_damping: false`.
    */
-  flapping: z.object({ falls: z.number().int(), rise: z.number().int() }).optional(),
+  flapping: z
+    .object({ falls: z.number().int(), rise: z.number().int(), undamped: z.literal(true).optional() })
+    .optional(),
 });
 
 /**
@@ -72,6 +75,15 @@ export const policyState = z.object({
    * (fail-open).
    */
   failOpen: z.object({ since: z.number(), realservers: z.array(z.string()) }).nullable(),
+  /** Present once a realserver has been suspect (`check_defaults.suspect`). */
+  suspects: z
+    .object({
+      /** The realservers that are up, but get no new connections at the moment. */
+      realservers: z.array(z.string()),
+      /** How often a realserver has become suspect since the agent started. */
+      count: z.number().int(),
+    })
+    .optional(),
   /** Realservers in slow start, with their target weight and the time when they reach it. */
   rising: z.array(z.object({ realserver: z.string(), weight: z.number().int(), until: z.number() })),
 });

@@ -17,6 +17,7 @@ export const destinationState = z.object({
   address: z.string(),
   port: z.number().int(),
   forward: openEnum(['dr', 'nat', 'tun', 'local']),
+  /** In the operator's numbers, rounded up. With `slow_start`, the kernel can have 10 or 100 times as much. */
   weight: z.number().int(),
   active: z.number().int(),
   inactive: z.number().int(),

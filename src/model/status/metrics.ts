@@ -146,7 +146,7 @@ const COMMAND: readonly Row<NotifyState>[] = [
 
 // biome-ignore format: a table
 const DESTINATION: readonly Row<DestinationState>[] = [
-  ['gauge', 'lvs_ipvs_weight', 'Current weight of the realserver in the IPVS table.', ({ weight }) => weight],
+  ['gauge', 'lvs_ipvs_weight', 'Current weight of the realserver in the IPVS table, without the scale of slow start.', ({ weight }) => weight],
   ['gauge', 'lvs_ipvs_active_connections', 'Number of established connections to the realserver.', ({ active }) => active],
   ['gauge', 'lvs_ipvs_inactive_connections', 'Number of connection entries for the realserver that are not in the established state.', ({ inactive }) => inactive],
   ['gauge', 'lvs_ipvs_persistent_connections', 'Number of persistence templates that bind clients to the realserver.', ({ persistent }) => persistent],
@@ -164,6 +164,7 @@ const POLICY: readonly Row<PolicyState>[] = [
   ['gauge', 'lvs_service_needed_weight', 'Total weight that the service needs for its quorum.', ({ quorum }) => quorum.needed],
   ['gauge', 'lvs_service_fail_open', 'Number of realservers that fail their checks but still get traffic because of fail-open.', ({ failOpen }) => failOpen?.realservers.length ?? 0],
   ['gauge', 'lvs_service_rising', 'Number of realservers whose weight is still rising gradually (slow start).', ({ rising }) => rising.length],
+  ['counter', 'lvs_service_suspicions_total', 'Number of times that a realserver became suspect, and got no new connections.', ({ suspects }) => suspects?.count ?? 0],
   ['gauge', 'lvs_service_standbys_serve', '1 if standbys get the traffic of the service, otherwise 0.', ({ standbys }) => Number(standbys?.since != null)],
   ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];

@@ -1,6 +1,6 @@
 /**
- * Formats alarms and notes about quorum, roles, standbys, sorry servers, fail-open and slow start, which explain the
- * weights in the IPVS table.
+ * Formats alarms and notes about quorum, roles, standbys, sorry servers, fail-open, suspects and slow start, which
+ * explain the weights in the IPVS table.
  */
 
 import { abbreviateNames } from '../repeated-lines.ts';
@@ -50,6 +50,7 @@ export function formatPolicyNotes({ checks, policies = [], waiting = [] }: Agent
   return [
     ...formatRoleNotes(checks),
     ...policies.flatMap(formatStandbyNote),
+    ...policies.flatMap(formatSuspectNotes),
     ...policies.flatMap(formatSlowStartNotes),
     ...waiting.map((name) => `service ${name} is inactive until this director becomes MASTER (only_when_master)`),
   ];
@@ -67,6 +68,12 @@ function formatRoleNotes(checks: AgentState['checks']): string[] {
 function formatStandbyNote({ name, standbys }: PolicyState): string[] {
   if (standbys?.since !== null || standbys.waiting.length === 0) return [];
   return [`on standby for service ${name}: ${abbreviateNames(standbys.waiting)}`];
+}
+
+function formatSuspectNotes({ name, suspects }: PolicyState): string[] {
+  return (suspects?.realservers ?? []).map(
+    (realserver) => `${realserver} is suspect in service ${name}, and gets no new connections until a probe passes`,
+  );
 }
 
 function formatSlowStartNotes({ name, rising }: PolicyState): string[] {

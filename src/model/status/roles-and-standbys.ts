@@ -15,12 +15,19 @@ export function listRoleHolders(checks: readonly CheckState[]): string[] | null 
     .map(([realserver]) => realserver);
 }
 
-const indexStandbys = memoize(
-  (all: readonly PolicyState[]) => new Map(all.map(({ name, standbys }) => [name, standbys])),
-);
+const indexPolicies = memoize((all: readonly PolicyState[]) => new Map(all.map((policy) => [policy.name, policy])));
 
 export function findStandbys({ policies }: AgentState, service: string | null): PolicyState['standbys'] {
-  return policies && indexStandbys(policies).get(service ?? '');
+  return policies && indexPolicies(policies).get(service ?? '')?.standbys;
+}
+
+export function isSuspect(
+  { policies }: AgentState,
+  service: string | null,
+  realserver: string,
+  port?: number,
+): boolean {
+  return isListed(policies && indexPolicies(policies).get(service ?? '')?.suspects?.realservers, realserver, port);
 }
 
 /** Whether a list of destination labels has the realserver, with any port unless one is given. */
@@ -35,6 +42,7 @@ export function explainWaiting(state: AgentState, realserver: string, service: s
   const checks = state.checks.filter((check) => check.service === service && check.realserver === realserver);
   if (checks.some(({ verdict }) => verdict === 'down')) return undefined;
   if (lacksRole(checks)) return 'it does not have the role';
+  if (isSuspect(state, service, realserver)) return 'it is suspect until its next probe passes';
   const standbys = findStandbys(state, service);
   if (!isListed(standbys?.waiting, realserver)) return undefined;
   return standbys?.failBackAt == null

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ProbeResult } from '../../../src/agent/checks/health/check-state.ts';
+import { getNextDeadline } from '../../../src/agent/checks/health/probe-deadline.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { Prober } from '../../../src/agent/checks/prober.ts';
 import { buildStoredConfig } from '../../bench/director/topology.ts';
@@ -51,6 +52,51 @@ function spreadEvenly(count: number): () => number {
   let drawn = 0;
   return () => drawn++ / count;
 }
+
+describe('a probe with `suspect`', () => {
+  async function startSecondProbe(check = '{ tcp: 80, suspect: true }') {
+    const running = startProber(1, check, () => 0);
+    running.clock.advance(0);
+    await running.pass();
+    running.clock.advance(1_000);
+    const [key] = running.plan.probes.keys();
+    return { ...running, getState: () => running.prober.getState(key) };
+  }
+
+  it('is late after 420 ms, until it passes', async () => {
+    const { clock, pass, getState } = await startSecondProbe();
+    clock.advance(410);
+    expect(getState().doubt).toBeUndefined();
+    clock.advance(15);
+    expect(getState()).toMatchObject({ verdict: 'up', doubt: 'late', contraryResults: 0 });
+    await pass();
+    expect(getState().doubt).toBe('slow');
+    clock.advance(600);
+    await pass();
+    expect(getState().doubt).toBeUndefined();
+  });
+
+  it('still ends at its timeout', async () => {
+    const { clock, getState } = await startSecondProbe();
+    clock.advance(2_490);
+    expect(getState().doubt).toBe('late');
+    clock.advance(20);
+    expect(getState()).toMatchObject({ verdict: 'up', doubt: 'failed', contraryResults: 1 });
+  });
+
+  it('is not late because this process has stalled', () => {
+    const { plan } = startProber(1, '{ tcp: 80, suspect: true }');
+    const run = { startedMs: 0, deadline: { kind: 'due', atMs: 400 } };
+    expect(getNextDeadline([...plan.probes.values()][0], run, 1_500, [])).toEqual({ kind: 'late', atMs: 1_520 });
+  });
+
+  it('is never late without the key', async () => {
+    const { clock, getState } = await startSecondProbe('{ tcp: 80 }');
+    clock.advance(2_600);
+    expect(getState().contraryResults).toBe(1);
+    expect(getState().doubt).toBeUndefined();
+  });
+});
 
 describe('the prober', () => {
   it('coalesces probes that are due at nearly the same time and keeps their rate', async () => {

@@ -10,7 +10,7 @@ import { buildInitialStates } from '../../../src/agent/checks/initial-probe-stat
 import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
 import { buildDesiredTable, type TableInputs } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/ipvs/table/desired-table-cache.ts';
-import type { TableOwnership } from '../../../src/agent/ipvs/table/managed-services.ts';
+import { removeWeightScales, type TableOwnership } from '../../../src/agent/ipvs/table/managed-services.ts';
 import { planTableChanges } from '../../../src/agent/ipvs/table/table-diff.ts';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey, type IpvsChange } from '../../../src/agent/wire/ipvs.ts';
@@ -49,7 +49,7 @@ class Model {
   }
 
   async start(): Promise<void> {
-    const kernel = await this.ipvs.read();
+    const kernel = removeWeightScales(await this.ipvs.read(), this.#owned);
     const initial = buildInitialStates(this.#config, this.#plan, kernel, null);
     for (const [key, spec] of this.#plan.probes) this.#set(key, initial(spec).verdict, null);
     this.#policies = new ServicePolicies({

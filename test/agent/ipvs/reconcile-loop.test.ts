@@ -29,3 +29,24 @@ it.each([
 ])('reconciles the table %s', async (_title, takesMs, pauseMs) => {
   expect(await measurePause(takesMs)).toBe(pauseMs);
 });
+
+it('spends at most a quarter of the time on a cause that never stops', async () => {
+  const [clock, starts] = [new FakeClock(), []];
+  const loop = new ReconcileLoop({
+    clock,
+    reconcile: async () => {
+      starts.push(clock.now());
+      loop.schedulePaced('again');
+      clock.stall(100);
+    },
+    onReconciled: () => {},
+  });
+  loop.schedulePaced('first');
+  for (let round = 1; round <= 3; round++) {
+    await expect.poll(() => clock.nextAtMs(), { interval: 1 }).toBeDefined();
+    clock.advance(clock.nextAtMs() - clock.now());
+    await expect.poll(() => starts.length, { interval: 1 }).toBe(round);
+  }
+  loop.stop();
+  expect(starts.map((atMs) => atMs - starts[0])).toEqual([0, 400, 800]);
+});

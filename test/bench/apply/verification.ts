@@ -1,12 +1,13 @@
 /** Measures what the cluster verification and the history add to an apply. Release 0.1.0 has neither. */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
+import { readWithDefaultTiming } from '../../example-text.ts';
 import { median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
 
@@ -17,7 +18,7 @@ const APPLY_TIMEOUT_MS = 600_000;
 
 /** Installs the program's agent, and returns the median time of an apply that changes one weight, in seconds. */
 async function timeWeightChanges(program: string, topology: string, inventory: string) {
-  const example = await readFile(resolve(ROOT, 'inventory/topologies/dr.yaml'), 'utf8');
+  const example = readWithDefaultTiming('dr');
   const applyWeight = async (weight: number) => {
     await writeFile(topology, example.replace('weight: 2', `weight: ${weight}`));
     const startMs = performance.now();

@@ -17,7 +17,7 @@ import {
   waitUntil,
 } from '../director/processes.ts';
 import { TimerLagMonitor } from '../director/timer-lag.ts';
-import { buildStoredConfig, DIP } from '../director/topology.ts';
+import { buildStoredConfig, DIP, SUSPECT } from '../director/topology.ts';
 import { renderKeepalivedConfig } from './keepalived.ts';
 import { type CheckRound, KINDS, type Kind, PEERS, type Peer } from './results.ts';
 
@@ -71,7 +71,7 @@ function startPeer(peer: Peer, kind: Kind) {
 /** The VRRP process runs in every round. Its timer lag in the keepalived rounds is the baseline. */
 async function runRound(peer: Peer, kind: Kind): Promise<CheckRound> {
   execFileSync('ipvsadm', ['-C']);
-  const check = kind === 'tcp' ? '{ tcp: 80 }' : '{ http: /index.html, port: 80, status: 200 }';
+  const check = `{ ${kind === 'tcp' ? 'tcp: 80' : 'http: /index.html, port: 80, status: 200'}${SUSPECT} }`;
   const stored = buildStoredConfig({ services: SERVICES, realservers, check, distinct: true });
   const { config, vrrpSocket } = getDirectorFiles(folder);
   writeFileSync(config, JSON.stringify(stored));

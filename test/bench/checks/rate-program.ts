@@ -16,7 +16,7 @@ import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { getDirectorFiles, startProcess, startVrrp, stopProcess } from '../director/processes.ts';
 import { TimerLagMonitor } from '../director/timer-lag.ts';
-import { buildStoredConfig, DIP } from '../director/topology.ts';
+import { buildStoredConfig, DIP, SUSPECT } from '../director/topology.ts';
 import type { RateRound } from './results.ts';
 
 const [wanted = 1, seconds = 1] = process.argv.slice(2).map(Number);
@@ -42,7 +42,7 @@ for (const ipCommand of [
 writeFileSync('/proc/sys/net/core/somaxconn', '4096');
 if (ownCore.length > 0) execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', '0', String(process.pid)]);
 
-const check = '{ tcp: 80 }';
+const check = `{ tcp: 80${SUSPECT} }`;
 const stored = buildStoredConfig({
   services: SERVICES,
   realservers: Math.ceil(wanted / SERVICES),

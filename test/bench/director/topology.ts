@@ -1,6 +1,6 @@
 /** Generates a topology and a director configuration of any size. */
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import { getSubjectPath } from '../subject-path.ts';
+import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 
 const { loadTopology } = await import(getSubjectPath('src/model/config/load-topology.ts'));
 
@@ -14,6 +14,9 @@ export interface TopologySize {
   readonly distinct: boolean;
   readonly interval?: string;
 }
+
+/** The text that turns on `suspect` in a check, as `lvsctl init` does. */
+export const SUSPECT = isEarlierRelease() ? '' : ', suspect: true';
 
 /** The address of the benchmark's director. */
 export const DIP = '10.77.1.11';

@@ -1,13 +1,14 @@
 /** Measures how the cost of a change and of the agent grows with the number of services, beside keepalived. */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
-import { lvsctl, topologyPath } from '../../lab/cluster-commands.ts';
+import { readWithDefaultTiming } from '../../example-text.ts';
+import { lvsctl } from '../../lab/cluster-commands.ts';
 import { LARGE_DIRECTORS, RIPS, renderLargeTopology, startRealservers } from '../../lab/large-site/services.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
 import { formatGoal, type Goal } from '../goal.ts';
@@ -76,7 +77,7 @@ async function timeChange(lab: Lab, folder: string, name: string, render: (sched
 }
 
 async function measureCluster(lab: Lab, folder: string, services: number): Promise<Goal[]> {
-  const example = readFileSync(topologyPath('dr'), 'utf8');
+  const example = readWithDefaultTiming('dr');
   const small = await timeChange(lab, folder, 'dr.yaml', (scheduler) => example.replace('wrr', scheduler));
   await startRealservers(lab, services);
   const timeSize = (count: number) =>

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Config } from '../../../src/model/config/config.ts';
 import { type LoadedTopology, loadTopology } from '../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
+import { readWithDefaultTiming } from '../../example-text.ts';
 import { loadCases } from './validation-cases.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
@@ -121,10 +122,24 @@ describe('the Config of dr.yaml', () => {
         md5: null,
         sha256: null,
         body: null,
-        timing: { intervalMs: 5000, timeoutMs: 2000, retries: 2, retryDelayMs: 1000, rise: 2, warmupMs: 5000 },
+        timing: {
+          intervalMs: 1000,
+          timeoutMs: 2000,
+          retries: 2,
+          retryDelayMs: 1000,
+          rise: 2,
+          warmupMs: 1000,
+          suspect: true,
+        },
         target: { address: null, port: null, from: null, mark: null, via: 'rip' },
       },
     ]);
+  });
+
+  it('has the timing of earlier releases without `check_defaults`', () => {
+    const { services } = loadOrThrow(readWithDefaultTiming('dr')).config;
+    const timing = { intervalMs: 5000, timeoutMs: 2000, retries: 2, retryDelayMs: 1000, rise: 2, warmupMs: 5000 };
+    expect(services[0].realservers[0].checks[0].timing).toEqual(timing);
   });
 
   it('is plain JSON', () => expect(JSON.parse(JSON.stringify(config))).toEqual(config));

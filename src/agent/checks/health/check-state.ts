@@ -6,8 +6,10 @@
  * - up → down: 1 + `retries` consecutive failures
  * - down → up: `rise` consecutive successes, or more when flapping (flap-damping.ts)
  */
+
 import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import { computeDampedRise, nextFlapCount } from './flap-damping.ts';
+import { type Doubt, updateUsualMs } from './suspects.ts';
 
 export type HealthStatus = 'up' | 'down' | 'unknown';
 
@@ -52,6 +54,10 @@ export interface CheckState {
    * The number of consecutive probe results that contradict the current status, such as failures while the check is up.
    */
   readonly contraryResults: number;
+  /** Set only with `suspect` (suspects.ts). */
+  readonly doubt?: Doubt | undefined;
+  /** The smoothed duration of the successful probes. Set only with `suspect`. */
+  readonly usualMs?: number;
   /** When the last probe with a result started. Absent until there is one. */
   readonly ranMs?: number;
   /** When the next probe starts. */
@@ -114,6 +120,7 @@ export function updateCheckState(
 ): CheckState {
   const regularMs = Math.max(startedMs + timing.intervalMs, endedMs);
   const updated = { ...state, ...getResultFields(result), ranMs: startedMs, nextMs: regularMs };
+  if (timing.suspect) Object.assign(updated, getSuspectFields(state, result, endedMs - startedMs));
   const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
   const contraryResults = state.contraryResults + 1;
@@ -132,6 +139,11 @@ function getResultFields(result: ProbeResult): Partial<CheckState> {
   if (!result.ok) return { lastError: result.error };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
+}
+
+function getSuspectFields({ usualMs, doubt }: CheckState, { ok }: ProbeResult, tookMs: number): Partial<CheckState> {
+  if (!ok) return { doubt: 'failed' };
+  return { doubt: doubt === 'late' ? 'slow' : undefined, usualMs: updateUsualMs(usualMs, tookMs) };
 }
 
 /** Returns how many consecutive probe results are needed to change the status. */

@@ -39,6 +39,6 @@ interface FlapState {
 }
 
 /** Whether the realserver currently counts as flapping. */
-export function isDamped({ falls, verdict, sinceMs }: FlapState, nowMs: number): boolean {
+export function isFlapping({ falls, verdict, sinceMs }: FlapState, nowMs: number): boolean {
   return falls > 1 && (verdict === 'down' || nowMs - sinceMs < STABLE_AFTER_MS);
 }

@@ -23,6 +23,7 @@ export function renameRealservers(health: ServiceHealth, newNames: Renames['real
   return {
     ...health,
     waiting: renameSet(health.waiting),
+    suspects: renameSet(health.suspects),
     servingSince: renameKeys(health.servingSince),
     failOpen: {
       up: renameSet(up),

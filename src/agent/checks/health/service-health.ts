@@ -10,6 +10,7 @@ import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, update
 import { type Quorum, updateQuorum } from './quorum.ts';
 import type { HealthyWeight } from './service-tracker.ts';
 import { type ServingStandbys, updateStandbys } from './standbys.ts';
+import { chooseSuspects, type Doubt } from './suspects.ts';
 
 export interface ServiceHealth {
   /** The quorum according to the health checks. Notify commands, events and the reported state follow this value. */
@@ -27,6 +28,8 @@ export interface ServiceHealth {
   readonly standbys: ServingStandbys | null;
   /** The realservers that could serve, but wait: the standbys, or the normal ones until the fail-back. */
   readonly waiting: ReadonlySet<string>;
+  /** The serving realservers that get no new connections at the moment. Nothing else depends on them. */
+  readonly suspects: ReadonlySet<string>;
   /** Whether the sorry server is replacing the realservers. */
   readonly isSorryActive: boolean;
   /** The realservers that receive connections, each with the time at which it started to receive them. */
@@ -41,6 +44,7 @@ export interface ServiceMember {
   /** The result of the role checks, if it has any. */
   readonly role?: HealthStatus;
   readonly isStandby?: true;
+  readonly doubt?: Doubt;
   /**
    * True if the realserver is assumed to be down because it had weight 0 in the kernel when the agent started. No check
    * has confirmed this yet.
@@ -70,6 +74,7 @@ export interface ServiceRules {
   readonly hasSorry: boolean;
   /** Absent if the service has no standbys. */
   readonly failBackAfterMs?: number | undefined;
+  readonly allowsSuspects?: boolean;
 }
 
 const NO_REALSERVERS: ReadonlySet<string> = new Set();
@@ -84,6 +89,7 @@ export function createServiceHealth(nowMs: number, adopted: Partial<ServiceHealt
     failOpen: INITIAL_FAIL_OPEN_STATE,
     standbys: null,
     waiting: NO_REALSERVERS,
+    suspects: NO_REALSERVERS,
     isSorryActive: false,
     servingSince: new Map(),
     ...adopted,
@@ -134,6 +140,7 @@ export function updateServiceHealth(
     failOpen,
     standbys,
     waiting,
+    suspects: rules.allowsSuspects && failOpen.open === null ? new Set(chooseSuspects(serving)) : NO_REALSERVERS,
     isSorryActive,
     servingSince: new Map(serving.map((member) => [member.name, getServingSince(member)])),
   };

@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { TlsOptions } from '../../../model/config/checks/tls.ts';
-import { getSystemTrustStore, listSystemCas } from './tls-trust-store.ts';
+import { formatFileVersion, loadTrustStore } from './tls-trust-store.ts';
 
 /** A context, or the reason why the files cannot be used. */
 type Loaded = SecureContext | string;
@@ -18,7 +18,6 @@ const pendingLoads = new Map<string, Promise<Loaded>>();
 /** The promise never rejects. */
 export function loadSecureContext(options: TlsOptions): Promise<Loaded> {
   const { ca, clientCertificate, verify } = options;
-  if (verify && ca === undefined && clientCertificate === undefined) return Promise.resolve(getSystemTrustStore());
   const id = JSON.stringify([ca, clientCertificate, verify]);
   const pending =
     pendingLoads.get(id) ??
@@ -31,24 +30,25 @@ export function loadSecureContext(options: TlsOptions): Promise<Loaded> {
 
 async function loadIfChanged(id: string, options: TlsOptions): Promise<SecureContext> {
   const { ca, clientCertificate: client, verify } = options;
+  const system = verify && ca === undefined ? await loadTrustStore() : undefined;
+  if (system !== undefined && client === undefined) return system.context;
   const paths = [ca, client?.cert, client?.key].filter((path) => path !== undefined);
-  const versions: string[] = [];
+  const versions = [system?.version];
   for (const path of paths) versions.push(await readVersion(path));
   const version = versions.join();
   const known = contexts.get(id);
   if (known?.version === version) return known.context;
   const identity = client === undefined ? {} : await readClientCertificate(client);
-  const trusted = ca === undefined ? undefined : (await readCertificates(ca)).pem;
-  const context = createSecureContext({ ...identity, ca: trusted ?? (verify ? listSystemCas() : []) });
+  const trusted = ca === undefined ? await system?.readCas() : (await readCertificates(ca)).pem;
+  const context = createSecureContext({ ...identity, ca: trusted ?? [] });
   contexts.set(id, { version, context });
   return context;
 }
 
-/** Returns a text that changes when the file is written, replaced or given other permissions. */
 async function readVersion(path: string): Promise<string> {
   const stats = await stat(path, { bigint: true }).catch(rethrowFileError(path));
   if (!stats.isFile()) throw new Error(`${path} on this director is not a regular file`);
-  return `${stats.ino}:${stats.size}:${stats.ctimeNs}`;
+  return formatFileVersion(stats);
 }
 
 async function readClientCertificate({

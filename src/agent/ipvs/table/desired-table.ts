@@ -7,6 +7,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
+import { getWeightScale } from '../../../model/config/scheduler-traits.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import {
@@ -40,6 +41,10 @@ export interface DesiredService {
   readonly removed: readonly IpvsDestination[];
   /** Those of `destinations` that must have no connections (`reset`). Absent if there are none. */
   readonly resets?: readonly IpvsDestination[];
+  /** Those of `destinations` that have weight 0 only because they are suspect. Absent if there are none. */
+  readonly suspects?: readonly IpvsDestination[];
+  /** The factor between the operator's weights and those of `destinations`. Absent if it is 1. */
+  readonly weightScale?: number;
   /**
    * True for a fwmark service that receives UDP traffic. This field is needed because the ID of a fwmark service does
    * not show the protocol.
@@ -74,6 +79,7 @@ export interface ServicePolicy {
   readonly isSorryActive: boolean;
   /** Whether the realserver could serve, but waits as a standby or for the fail-back. */
   readonly isWaiting: (realserver: string) => boolean;
+  readonly isSuspect: (realserver: string) => boolean;
   /** Whether the service has its quorum without standbys. */
   readonly hasFailedBack: boolean;
 }
@@ -138,6 +144,7 @@ export const DEFAULT_POLICY: ServicePolicy = {
   servedMs: () => Number.POSITIVE_INFINITY,
   isSorryActive: false,
   isWaiting: () => false,
+  isSuspect: () => false,
   hasFailedBack: false,
 };
 
@@ -150,6 +157,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     policy.isSorryActive ? 'active' : keepsSorryServer(service) ? 'kept' : 'absent',
   );
   const resets = entries.resets.filter((own) => destinations.includes(own));
+  const { suspects, scale } = entries;
   return {
     name: service.name,
     service: toIpvsService(service, id),
@@ -161,6 +169,8 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
       }),
     removed,
     ...(resets.length > 0 && { resets }),
+    ...(suspects.length > 0 && { suspects }),
+    ...(scale > 1 && { weightScale: scale }),
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
@@ -181,20 +191,22 @@ function buildRealserverEntries(
   port: number,
   inputs: TableInputs,
   policy: ServicePolicy,
-): DestinationLists & { readonly resets: readonly IpvsDestination[] } {
+): DestinationLists & Record<'resets' | 'suspects', readonly IpvsDestination[]> & { readonly scale: number } {
   const destinations: IpvsDestination[] = [];
   const removed: IpvsDestination[] = [];
   const resets: IpvsDestination[] = [];
-  const isSticky = hasStickyClients(service, id);
+  const suspects: IpvsDestination[] = [];
+  const [isSticky, scale] = [hasStickyClients(service, id), getWeightScale(service)];
   for (const destination of service.realservers) {
     if (destination.unused) continue;
-    const weight = computeWeight(service, destination, inputs, policy, isSticky);
+    const weight = computeWeight(service, destination, inputs, policy, { isSticky, scale });
     if (weight === 'leaving') continue;
     const entry = toIpvsDestination(service, destination, port, typeof weight === 'number' ? weight : 0);
     (weight === 'removed' ? removed : destinations).push(entry);
     if (weight === 'reset') resets.push(entry);
+    if (weight === 'suspect') suspects.push(entry);
   }
-  return { destinations, removed, resets };
+  return { destinations, removed, resets, suspects, scale };
 }
 
 /** Without `listen`, the marked packets can have any protocol. */
@@ -236,17 +248,16 @@ function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
 
 /**
  * Returns the weight of a destination, or how it leaves the table.
- * @param isSticky - see {@link hasStickyClients}
  * @returns `removed` to delete it immediately; `leaving` to set weight 0 and delete it when its connections have
- * ended; `reset` to set weight 0 and end its connections
+ * ended; `reset` to set weight 0 and end its connections; `suspect` to set weight 0 for a moment
  */
 function computeWeight(
   service: ServiceConfig,
   destination: DestinationConfig,
   { getHealth, overrides, wallMs }: TableInputs,
   policy: ServicePolicy,
-  isSticky: boolean,
-): number | 'removed' | 'leaving' | 'reset' {
+  { isSticky, scale }: { readonly isSticky: boolean; readonly scale: number },
+): number | 'removed' | 'leaving' | 'reset' | 'suspect' {
   const name = getDestinationLabel(service, destination);
   const health = getHealth(service.name, name);
   const { verdict, weight, lacksRole } = health;
@@ -258,9 +269,9 @@ function computeWeight(
   if (destination.standby && policy.hasFailedBack && service.failBack?.connections === 'reset') return 'reset';
   if (policy.isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
   if (!isAlive || policy.isWaiting(name)) return 0;
-  return (
-    overrideWeight ?? computeRampedWeight(weight ?? destination.weight, policy.servedMs(name), service.slowStartMs)
-  );
+  if (policy.isSuspect(name)) return 'suspect';
+  if (overrideWeight !== undefined) return overrideWeight * scale;
+  return computeRampedWeight((weight ?? destination.weight) * scale, policy.servedMs(name), service.slowStartMs);
 }
 
 function chooseFailAction(

@@ -7,7 +7,7 @@
  * in SYN_RECV, and the entry of an aborted connection stays in ESTABLISHED. Every new connection refreshes the entry,
  * so a client such as a proxy could stay on a drained or dead realserver forever.
  */
-import { destinationKey, type ServiceEntry, serviceKey } from '../../wire/ipvs.ts';
+import { destinationKey, type ServiceEntry, type ServiceId, serviceKey } from '../../wire/ipvs.ts';
 import type { DesiredService } from './desired-table.ts';
 
 /**
@@ -15,6 +15,9 @@ import type { DesiredService } from './desired-table.ts';
  * about to delete are ignored, because their connections should be kept in case they recover. So are those whose
  * connections are about to be reset. UDP is also ignored, because it has no handshake at which the kernel could choose
  * a new realserver.
+ *
+ * The rescheduling also moves the repeated SYN of a client that waits for a silent suspect. It would end the connections
+ * that are kept for a removed realserver, so a suspect does not count while there is one.
  * @param isOwned - whether the agent manages the service with this {@link serviceKey}
  */
 export function hasEntriesAtZeroWeight(
@@ -22,21 +25,26 @@ export function hasEntriesAtZeroWeight(
   desired: readonly DesiredService[],
   isOwned: (key: string) => boolean,
 ): boolean {
-  const removed = new Set(
+  const keepsConnections = desired.some(({ service, removed }) => removed.length > 0 && !isUdp(service.id));
+  const ignored = new Set(
     desired.flatMap((service) =>
-      [...service.removed, ...(service.resets ?? [])].map(
+      [...service.removed, ...(service.resets ?? []), ...((keepsConnections && service.suspects) || [])].map(
         (destination) => `${serviceKey(service.service.id)} ${destinationKey(destination)}`,
       ),
     ),
   );
   return kernel.some(({ service: { id }, destinations }) => {
-    if (id.kind === 'address' && id.protocol === 'udp') return false;
+    if (isUdp(id)) return false;
     return destinations.some(
       ({ destination, active, inactive }) =>
         destination.weight === 0 &&
         active + inactive > 0 &&
         isOwned(serviceKey(id)) &&
-        !removed.has(`${serviceKey(id)} ${destinationKey(destination)}`),
+        !ignored.has(`${serviceKey(id)} ${destinationKey(destination)}`),
     );
   });
+}
+
+function isUdp(id: ServiceId): boolean {
+  return id.kind === 'address' && id.protocol === 'udp';
 }

@@ -1,8 +1,8 @@
 /**
  * Slow start: the weight of a realserver that has just started serving rises linearly during the time set in
  * `slow_start`. The weight depends only on the elapsed time. The weight is an integer, and the kernel is updated only
- * when that integer changes. The weight is never 0, because 0 would drain the realserver. A configured weight of 1
- * therefore has no slow start.
+ * when that integer changes. The weight is never 0, because 0 would drain the realserver. Small weights are
+ * therefore multiplied by a scale (`getWeightScale`).
  */
 
 /**

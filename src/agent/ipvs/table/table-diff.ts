@@ -48,11 +48,11 @@ export function planTableChanges(
   const deletions: IpvsChange[] = [];
   const nowOwned: Record<string, OwnedService> = {};
   const leaving: string[] = [];
-  const recordRemoval = (key: string, removal: RemovalPlan, drain: OwnedService['drain']): void => {
+  const recordRemoval = (key: string, removal: RemovalPlan, settings: ServiceSettings): void => {
     additions.push(...removal.edits);
     deletions.push(...removal.deletions);
     leaving.push(...Object.keys(removal.leaving).map((destination) => `${destination} of ${key}`));
-    nowOwned[key] = { drain, leaving: removal.leaving };
+    nowOwned[key] = toOwnedService(settings, removal.leaving);
   };
   const wanted = new Set<string>();
   for (const service of desired) {
@@ -61,11 +61,11 @@ export function planTableChanges(
     wanted.add(key);
     additions.push(...diffService(service.service, entry));
     if (entry !== undefined && hasSameDestinations(entry, service.destinations)) {
-      nowOwned[key] = { drain: service.drain, leaving: {} };
+      nowOwned[key] = toOwnedService(service, {});
       continue;
     }
     additions.push(...diffDestinations(service, entry));
-    recordRemoval(key, planDestinationRemoval(service, entry, owned[key]?.leaving ?? {}, wallMs), service.drain);
+    recordRemoval(key, planDestinationRemoval(service, entry, owned[key]?.leaving ?? {}, wallMs), service);
   }
   for (const [key, { drain, leaving: leavingSince }] of Object.entries(owned)) {
     const entry = entries.get(key);
@@ -80,12 +80,18 @@ export function planTableChanges(
       leavingSince,
       wallMs,
     );
-    recordRemoval(key, removal, drain);
+    recordRemoval(key, removal, { drain });
     if (Object.keys(removal.leaving).length > 0) continue;
     deletions.push({ op: 'delete-service', id: entry.service.id });
     delete nowOwned[key];
   }
   return { changes: [...additions, ...deletions], owned: nowOwned, leaving };
+}
+
+type ServiceSettings = Pick<DesiredService, 'drain' | 'weightScale'>;
+
+function toOwnedService({ drain, weightScale }: ServiceSettings, leaving: OwnedService['leaving']): OwnedService {
+  return weightScale === undefined ? { drain, leaving } : { drain, leaving, weightScale };
 }
 
 function diffService(service: IpvsService, entry: ServiceEntry | undefined): IpvsChange[] {

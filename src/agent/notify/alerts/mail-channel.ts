@@ -28,7 +28,7 @@ const MAX_ALERTS_PER_MAIL = 200;
 export function createMailChannel(
   smtp: Smtp,
   director: string,
-  trust: () => SecureContext = getSystemTrustStore,
+  trust: () => Promise<SecureContext> = getSystemTrustStore,
 ): Channel {
   const { server, port, user, password } = smtp;
   const pass = password?.value ?? '';
@@ -59,7 +59,7 @@ async function deliver(
   director: string,
   alerts: readonly Alert[],
   signal: AbortSignal,
-  trust: () => SecureContext,
+  trust: () => Promise<SecureContext>,
 ): Promise<Receipt> {
   const { createTransport } = await import('nodemailer');
   const { server, port, from, to, helo, tls, user, password, timeoutMs } = smtp;
@@ -71,7 +71,7 @@ async function deliver(
     // Never fall back to plain text, which would expose the password and the alert content.
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'none',
-    ...(tls === 'none' ? {} : { tls: { secureContext: trust() } }),
+    ...(tls === 'none' ? {} : { tls: { secureContext: await trust() } }),
     ...(user === null ? {} : { auth: { user, pass: password?.value ?? '' }, forceAuth: true }),
     connectionTimeout: timeoutMs,
     dnsTimeout: timeoutMs,

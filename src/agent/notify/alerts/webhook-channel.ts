@@ -34,7 +34,10 @@ const FORMATS = {
   pagerduty: createPagerDutyFormat,
 };
 
-export function createWebhookChannel(config: WebhookConfig, trust: () => SecureContext = getSystemTrustStore): Channel {
+export function createWebhookChannel(
+  config: WebhookConfig,
+  trust: () => Promise<SecureContext> = getSystemTrustStore,
+): Channel {
   const format = FORMATS[config.format ?? 'json'](config);
   return {
     name: 'webhook',
@@ -56,7 +59,7 @@ async function post(
   format: WebhookFormat,
   document: object,
   stop: AbortSignal,
-  trust: () => SecureContext,
+  trust: () => Promise<SecureContext>,
 ): Promise<string> {
   const signature = format.sign?.(Date.now()) ?? {};
   const url = new URL(config.url);

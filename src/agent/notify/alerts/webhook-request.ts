@@ -13,7 +13,7 @@ export interface WebhookRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
   readonly signal: AbortSignal;
-  readonly trust: () => SecureContext;
+  readonly trust: () => Promise<SecureContext>;
 }
 
 /** The rest of a longer body is not read. */
@@ -50,29 +50,35 @@ async function connectToWebhook({ url, proxy, headers, signal, trust }: WebhookR
   // As in node:https, a Host header also names the server in the TLS handshake.
   const [, host] = Object.entries(headers).find(([name]) => name.toLowerCase() === 'host') ?? [];
   const named = URL.parse(`https://${host ?? ''}`) ?? url;
+  const cas = [url, proxy].some((own) => own?.protocol === 'https:') ? await trust() : undefined;
   if (proxy === null) {
     const socket = await openSocket(url, signal);
-    return url.protocol === 'https:' ? startTls(socket, named, signal, trust) : socket;
+    return url.protocol === 'https:' ? startTls(socket, named, signal, cas) : socket;
   }
   const socket = await openSocket(proxy, signal)
-    .then((plain) => (proxy.protocol === 'https:' ? startTls(plain, proxy, signal, trust) : plain))
+    .then((plain) => (proxy.protocol === 'https:' ? startTls(plain, proxy, signal, cas) : plain))
     .catch((error: Error) => {
       throw new Error(`cannot connect to the proxy ${proxy.host}: ${describeSocketError(error)}`);
     });
   if (url.protocol === 'http:') return socket;
   await openTunnel(socket, url, proxy, signal);
-  return startTls(socket, named, signal, trust);
+  return startTls(socket, named, signal, cas);
 }
 
 function openSocket(url: URL, signal: AbortSignal): Promise<Socket> {
   return waitForSocket(connectTcp({ host: getHost(url), port: getPort(url) }), 'connect', signal);
 }
 
-function startTls(socket: Socket, url: URL, signal: AbortSignal, trust: () => SecureContext): Promise<Socket> {
+function startTls(
+  socket: Socket,
+  url: URL,
+  signal: AbortSignal,
+  secureContext: SecureContext | undefined,
+): Promise<Socket> {
   const host = getHost(url);
   // The server name must not be an IP address (RFC 6066 section 3).
   const servername = isIP(host) === 0 ? host : '';
-  return waitForSocket(connectTls({ socket, host, servername, secureContext: trust() }), 'secureConnect', signal);
+  return waitForSocket(connectTls({ socket, host, servername, secureContext }), 'secureConnect', signal);
 }
 
 async function waitForSocket(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {

@@ -1,16 +1,14 @@
 /** Plans `lvsctl weight`: decides which weights change, and whether clients would suffer. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { findWeightObjections, withOverriddenWeights } from '../../../model/config/drain-policy.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
-import type { SchedulerName } from '../../../model/config/schema/scheduler.ts';
+import { UNWEIGHTED_SCHEDULERS } from '../../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { findServingRealservers, isManualWeight } from '../../../model/status/drain.ts';
 import { collectObjections, type DrainTarget } from '../drain/drain-plan.ts';
-
-/** These schedulers only distinguish weight 0 from all other weights. */
-const UNWEIGHTED_SCHEDULERS: readonly SchedulerName[] = ['rr', 'lc', 'dh'];
 
 /** Returns the overrides that apply to the target in any of its services, on any director. */
 export function listOverrides(states: readonly AgentState[], { realserver, services }: DrainTarget): OverrideState[] {

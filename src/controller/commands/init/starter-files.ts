@@ -23,6 +23,10 @@ vrrp:
     prefer: [lb1, lb2]                    # MASTER order at a cold start; a running MASTER is not preempted
     # advert_interval: 1s                 # failover takes about three intervals
 
+check_defaults:
+  interval: 1s                            # default: 5s
+  suspect: true                           # one failed or late probe stops new connections until the next one passes
+
 services:
   http:
     listen: 192.0.2.100:80

@@ -8,7 +8,7 @@ import type {
   ServiceState,
 } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
-import { findStandbys, isListed, lacksRole } from '../../../model/status/roles-and-standbys.ts';
+import { findStandbys, isListed, isSuspect, lacksRole } from '../../../model/status/roles-and-standbys.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
 const KEY_SEPARATOR = '\u0000';
@@ -62,6 +62,7 @@ export function getRealserverHealth(
   if (drained !== undefined)
     return { word: failed ? `${down.word}, drained` : 'drained', tone: failed ? 'bad' : 'attention' };
   if (failed !== undefined) return down;
+  if (isSuspect(state, service, realserver, port)) return { word: `${symbols.unknown} suspect`, tone: 'attention' };
   if (lacksRole(checks)) return { word: `${symbols.backup} no role`, tone: 'plain', waits: true };
   const turn = describeTurn(findStandbys(state, service), realserver, port, symbols);
   if (turn !== undefined) return turn;

@@ -62,6 +62,13 @@ const timing = record('default timing for health checks', {
     'Flap damping is on by default, because a realserver that keeps failing under load causes errors each time it returns.',
     'false',
   ).storedIfSet('flapDamping'),
+  suspect: defaulted(
+    flag,
+    'false',
+    'Whether a realserver gets no new connections after one probe that has failed or is far later than usual, while the retries decide. One successful probe ends that. A suspect is not down: it keeps its connections, counts for the quorum, and causes no alert or command. At most half of the serving realservers are suspect. The key has no effect in services with `persistence`, or with the scheduler sh, mh, dh, lblc, lblcr, fo or ovf.',
+    'It is off by default, so that existing topologies keep their behaviour. `lvsctl init` turns it on, with `interval: 1s`.',
+    'true',
+  ).storedIfSet('suspect'),
   warmup: optional(
     pause,
     'the value of `interval`',

@@ -168,7 +168,7 @@ const TIMING = {
   retries: count('retry nb_get_retry'),
   retry_delay: seconds('delay_before_retry', PAUSE),
   warmup: seconds('warmup', PAUSE),
-  ...none('rise', 'flap_damping'),
+  ...none('rise', 'flap_damping', 'suspect'),
 };
 export const TIMING_KEYWORDS = section(checkDefaults, '', TIMING);
 

@@ -25,6 +25,7 @@ import { UNMANAGED_RULES } from './unmanaged-rules.ts';
 import { IN_PATH_RULES } from './via-vip-probe-rules.ts';
 import { VIRTUAL_MAC_RULES } from './virtual-mac-rules.ts';
 import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
+import { WEIGHT_CHANGE_RULES } from './weight-change-rules.ts';
 
 const RULES: readonly Rule[] = [
   ...ADDRESS_RULES,
@@ -40,6 +41,7 @@ const RULES: readonly Rule[] = [
   ...LISTENER_RULES,
   ...FAMILY_RULES,
   ...SCHEDULER_RULES,
+  ...WEIGHT_CHANGE_RULES,
   ...REALSERVER_RULES,
   ...LOCAL_REALSERVER_RULES,
   ...TUNNEL_RULES,

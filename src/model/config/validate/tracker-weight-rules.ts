@@ -153,6 +153,12 @@ interface WeightProblem {
 }
 
 const FAULT_INSTEAD = '0 (a failure then puts the instance into FAULT)';
+const HAND_OVER_INSTEAD = 'weight 0 with `on_fail: hand_over`';
+
+/** Without preemption, no weight is large enough. */
+function suggestWeight(weight: string, preempt: boolean): string {
+  return preempt ? `${weight}, or ${FAULT_INSTEAD}` : `${HAND_OVER_INSTEAD}, or \`preempt: true\` and ${weight}`;
+}
 
 function findWeightProblems(election: Election, { trackers, members, group, preempt }: FailoverUnit): WeightProblem[] {
   const formatter = new PriorityFormatter(
@@ -178,7 +184,7 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
       {
         tracker: first,
         message,
-        expected: `weights that add up to at least ±${election.margin + 1}, or ${FAULT_INSTEAD}`,
+        expected: suggestWeight(`weights that add up to at least ±${election.margin + 1}`, preempt),
       },
     ];
   }
@@ -191,17 +197,17 @@ function findWeightProblems(election: Election, { trackers, members, group, pree
           ? 'so this tracker can never cause a failover'
           : 'so this tracker can never cause a failover, even together with others';
       const message = `${formatter.formatFailure([tracker])}, which is not below ${formatter.challenger}, ${conclusion}`;
-      return [{ tracker, message, expected: suggestFix(election) }];
+      return [{ tracker, message, expected: suggestFix(election, preempt) }];
     }
     if (preempt) return [];
     const message = `${formatter.formatFailure([...combination, tracker])}, which is below ${formatter.challenger}, but there is no failover because \`preempt\` is false`;
-    return [{ tracker, message, expected: `preempt: true, or weight 0 with \`on_fail: hand_over\`` }];
+    return [{ tracker, message, expected: `preempt: true, or ${HAND_OVER_INSTEAD}` }];
   });
 }
 
 /** Suggests a change that would let a single tracker cause a failover. */
-function suggestFix({ master, challenger, member, margin }: Election): string {
-  if (Number.isFinite(margin)) return `a weight of at least ±${margin + 1}, or ${FAULT_INSTEAD}`;
+function suggestFix({ master, challenger, member, margin }: Election, preempt: boolean): string {
+  if (Number.isFinite(margin)) return suggestWeight(`a weight of at least ±${margin + 1}`, preempt);
   return master.priorities[member] === OWNER_PRIORITY
     ? 'a priority below 255'
     : `a higher priority for ${challenger.director}`;

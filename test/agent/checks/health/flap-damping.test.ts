@@ -4,7 +4,7 @@ import {
   createCheckState,
   updateCheckState,
 } from '../../../../src/agent/checks/health/check-state.ts';
-import { computeDampedRise, isDamped } from '../../../../src/agent/checks/health/flap-damping.ts';
+import { computeDampedRise, isFlapping } from '../../../../src/agent/checks/health/flap-damping.ts';
 import type { CheckTiming } from '../../../../src/model/config/checks/shared-keys.ts';
 
 const TIMING: CheckTiming = { intervalMs: 5_000, timeoutMs: 2_000, retries: 0, retryDelayMs: 0, rise: 2, warmupMs: 0 };
@@ -39,12 +39,12 @@ describe('a realserver that flaps', () => {
   it('is no longer damped after being up for five minutes', () => {
     const [once] = failAndRecover(createCheckState('up', TIMING, 0, 0));
     const [twice] = failAndRecover(once);
-    expect(isDamped(twice, twice.sinceMs + 299_999)).toBe(true);
-    expect(isDamped(twice, twice.sinceMs + 300_000)).toBe(false);
+    expect(isFlapping(twice, twice.sinceMs + 299_999)).toBe(true);
+    expect(isFlapping(twice, twice.sinceMs + 300_000)).toBe(false);
     const early = applyResult(twice, false, twice.sinceMs + 299_999);
     const late = applyResult(twice, false, twice.sinceMs + 300_000);
     expect([early.falls, late.falls]).toEqual([3, 1]);
-    expect([isDamped(early, early.sinceMs + 9e9), isDamped(late, late.sinceMs)]).toEqual([true, false]);
+    expect([isFlapping(early, early.sinceMs + 9e9), isFlapping(late, late.sinceMs)]).toEqual([true, false]);
   });
 
   it('comes up on its successes so far when damping is turned off', () => {

@@ -17,6 +17,8 @@ it.each([
   ['of UDP', { protocol: '/udp' }, false],
   ['of a foreign service', { isOurs: false }, false],
   ['that is about to be removed', { isRemoved: true }, false],
+  ['that is suspect', { isSuspect: true }, true],
+  ['that is suspect while another is removed', { isSuspect: true, hasRemovedPeer: true }, false],
 ])('detects entries that could capture reused ports for a destination %s', async (_title, difference, must) => {
   const { protocol, weight, active, inactive, isOurs, isRemoved } = { ...DRAINED, ...difference };
   const { config } = storedConfig(webTopology({ ports: [1], listen: `10.77.1.100:53${protocol}` }));
@@ -28,6 +30,11 @@ it.each([
   const ipvs = new FakeIpvs();
   await ipvs.apply(planTableChanges([one], [], {}, 0).changes);
   ipvs.setCounters(serviceKey(one.service.id), destinationKey(one.destinations[0]!), { active, inactive });
-  const desired = isRemoved ? { ...one, destinations: [], removed: one.destinations } : one;
+  const desired = {
+    ...one,
+    ...(isRemoved && { destinations: [], removed: one.destinations }),
+    ...(difference.isSuspect && { suspects: one.destinations }),
+    ...(difference.hasRemovedPeer && { removed: [{ address: '127.0.0.99', port: 53 }] }),
+  };
   expect(hasEntriesAtZeroWeight(await ipvs.read(), [desired], () => isOurs)).toBe(must);
 });

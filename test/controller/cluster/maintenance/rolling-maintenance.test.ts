@@ -126,8 +126,8 @@ describe('maintenance of realservers', () => {
       workedAt = cluster.nowMs;
     };
     await cluster.maintain(['web1']);
-    // The interval plus the timeout of the default checks.
-    expect(cluster.nowMs - workedAt).toBeGreaterThanOrEqual(7_000);
+    // The interval plus the timeout of the checks in dr.yaml.
+    expect(cluster.nowMs - workedAt).toBeGreaterThanOrEqual(3_000);
   });
 });
 

@@ -147,5 +147,6 @@ services:
 #! 11:31: warning: ipvs.sysctl.sloppy_tcp: a director would not forward packets of a connection that it does not know yet (expected no `sloppy_tcp`, which is 1 by default with `bgp`)
 #! 13:50: warning: services.a.scheduler: with the scheduler wlc, the directors can choose different realservers, so a connection that moves to another director can be reset (expected the scheduler mh)
 #! 14:51: warning: services.b.slow_start: with `slow_start`, the directors can choose different realservers, so a connection that moves to another director can be reset (expected the default, on an announced VIP)
+#! 14:51: warning: services.b.slow_start: `slow_start` is not gradual with scheduler mh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 14:65: warning: services.b.on_fail: with the removal of failed realservers, the directors can choose different realservers, so a connection that moves to another director can be reset (expected the default, on an announced VIP)
 #! 15:52: warning: services.c.persistence: a new client's connections can reach different directors, which can choose different realservers until they have synced (expected the scheduler mh without the flag `port`, and no netmask)

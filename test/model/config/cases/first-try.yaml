@@ -228,5 +228,5 @@ services:
     listen: 192.0.2.100:80
     mode: dr
     checks: [{ tcp: 80, type: A, virtualhost: www }]
-#! 12:25: services.http.checks[0].type: unknown key 'type' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via, role; did you mean 'tcp'?)
-#! 12:34: services.http.checks[0].virtualhost: unknown key 'virtualhost' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, warmup, port, connect, from, mark, via, role)
+#! 12:25: services.http.checks[0].type: unknown key 'type' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, suspect, warmup, port, connect, from, mark, via, role; did you mean 'tcp'?)
+#! 12:34: services.http.checks[0].virtualhost: unknown key 'virtualhost' (expected one of tcp, send, tls, sni, verify, expires_within, ca, client_certificate, expect, interval, timeout, retries, retry_delay, rise, flap_damping, suspect, warmup, port, connect, from, mark, via, role)

@@ -145,3 +145,53 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, fail_back: { after: 1m }, per_director: { lb2: { realservers: [db1, { name: db2, standby: true }] } } } }
+--- # slow start with each kind of scheduler
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
+realservers: { web1: { rip: 10.0.0.21 }, web2: { rip: 10.0.0.22, weight: 100 } }
+services:
+  wlc: { listen: 10.0.0.9:80, mode: dr, scheduler: wlc, slow_start: 30s }
+  wrr: { listen: 10.0.0.9:81, mode: dr, scheduler: wrr, slow_start: 30s }
+  sed: { listen: 10.0.0.9:82, mode: dr, scheduler: sed, slow_start: 30s }
+  nq: { listen: 10.0.0.9:83, mode: dr, scheduler: nq, slow_start: 30s }
+  twos: { listen: 10.0.0.9:84, mode: dr, scheduler: twos, slow_start: 30s }
+  rr: { listen: 10.0.0.9:85, mode: dr, scheduler: rr, slow_start: 30s }
+  lc: { listen: 10.0.0.9:86, mode: dr, scheduler: lc, slow_start: 30s }
+  dh: { listen: 10.0.0.9:87, mode: dr, scheduler: dh, slow_start: 30s }
+  fo: { listen: 10.0.0.9:88, mode: dr, scheduler: fo, slow_start: 30s }
+  sh: { listen: 10.0.0.9:89, mode: dr, scheduler: sh, slow_start: 30s }
+  mh: { listen: 10.0.0.9:90, mode: dr, scheduler: mh, slow_start: 30s }
+  ovf: { listen: 10.0.0.9:91, mode: dr, scheduler: ovf, slow_start: 30s }
+  lblc: { listen: 10.0.0.9:92, mode: dr, scheduler: lblc, slow_start: 30s }
+  heavy: { listen: 10.0.0.9:99, mode: dr, scheduler: mh, slow_start: 30s, realservers: [web2] }
+#! 11:67: warning: services.rr.slow_start: `slow_start` has no effect, because scheduler rr treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 12:67: warning: services.lc.slow_start: `slow_start` has no effect, because scheduler lc treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 13:67: warning: services.dh.slow_start: `slow_start` has no effect, because scheduler dh treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 14:67: warning: services.fo.slow_start: `slow_start` is not gradual, because scheduler fo sends all connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 15:67: warning: services.sh.slow_start: `slow_start` is not gradual with scheduler sh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 16:67: warning: services.mh.slow_start: `slow_start` is not gradual with scheduler mh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 17:69: warning: services.ovf.slow_start: `slow_start` is not gradual with scheduler ovf, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 18:71: warning: services.lblc.slow_start: `slow_start` is not gradual with scheduler lblc, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
+--- # suspects in no service
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
+realservers: { web1: { rip: 10.0.0.21 }, web2: { rip: 10.0.0.22, weight: 100 } }
+check_defaults: { suspect: true }
+services: { a: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, checks: tcp } }
+#! 5:28: warning: check_defaults.suspect: `suspect` has no effect in service a, because `persistence` keeps each client on one realserver (expected no `suspect`; a shorter `interval` still finds a failed realserver sooner)
+--- # suspects in some services
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
+realservers: { web1: { rip: 10.0.0.21 }, web2: { rip: 10.0.0.22, weight: 100 } }
+check_defaults: { suspect: true }
+services: { a: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, checks: tcp }, b: { listen: 10.0.0.9:81, mode: dr, checks: tcp } }
+--- # a check that asks for suspects in vain
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
+realservers: { web1: { rip: 10.0.0.21 }, web2: { rip: 10.0.0.22, weight: 100 } }
+services: { a: { listen: 10.0.0.9:80, mode: dr, scheduler: fo, checks: [{ tcp: 80, suspect: true }] } }
+#! 5:72: warning: services.a.checks: `suspect` has no effect in service a, because scheduler fo would send the connections to a spare realserver (expected no `suspect`; a shorter `interval` still finds a failed realserver sooner)

@@ -69,7 +69,7 @@ sync_groups:
       processes: [/bin/a, { name: b, weight: -1 }]
 #! 10:20: sync_groups.both.track.interfaces[0]: interface eth2 is listed twice, so its weight would count twice
 #! 11:19: sync_groups.both.track.processes[0]: no process can have the name /bin/a (expected at most the first 15 bytes of the program's file name, or `full_command: true`)
-#! 11:46: warning: sync_groups.both.track.processes[1].weight: when process b fails on lb1, its priority is 110 − 1 = 109, which is not below lb2's priority of 100 in instance one, so this tracker can never cause a failover (expected a weight of at least ±11, or 0 (a failure then puts the instance into FAULT))
+#! 11:46: warning: sync_groups.both.track.processes[1].weight: when process b fails on lb1, its priority is 110 − 1 = 109, which is not below lb2's priority of 100 in instance one, so this tracker can never cause a failover (expected weight 0 with `on_fail: hand_over`, or `preempt: true` and a weight of at least ±11)
 --- # an unknown script in a sync group
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

@@ -57,6 +57,11 @@ export function buildCheckerBlock(
     'rise is not supported; keepalived marks a realserver up after one successful check',
   );
   unsupported.addIf(
+    check.timing.suspect === true,
+    path,
+    'suspect is not supported; keepalived sends new connections to a realserver until all retries have failed',
+  );
+  unsupported.addIf(
     check.role === true,
     path,
     'role is not supported; keepalived treats a realserver without the role as failed',

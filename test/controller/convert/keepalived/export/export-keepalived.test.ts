@@ -11,6 +11,7 @@ import type { Config } from '../../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../../src/model/config/load-topology.ts';
 import { applySyncGroupSettings } from '../../../../../src/model/config/sync-group.ts';
 import { storedConfig, webTopology } from '../../../../agent/stored-config-fixture.ts';
+import { readWithDefaultTiming } from '../../../../example-text.ts';
 import { loadVariants, VARIANTS } from './topology-variants.ts';
 
 const TOPOLOGIES = resolve(import.meta.dirname, '../../../../../inventory/topologies');
@@ -69,9 +70,16 @@ function normalize(config: Config) {
 
 describe('a topology that is exported and imported', () => {
   it.each(['dr', 'nat', 'tun', 'ipv6', 'vrrp-only'])('%s.yaml is unchanged and has no unsupported settings', (name) => {
-    const config = loadExample(name);
+    const config = loadConfig(readWithDefaultTiming(name));
     expect(exportKeepalived(config, 'shown').untold).toEqual([]);
     expect(normalize(roundTrip(config))).toEqual(normalize(config));
+  });
+
+  it('reports `suspect` as unsupported', () => {
+    const { untold } = exportKeepalived(loadExample('dr'), 'shown');
+    expect(untold).toEqual([
+      { path: 'services.http.checks', why: expect.stringContaining('suspect is not supported') },
+    ]);
   });
 
   it.each([
