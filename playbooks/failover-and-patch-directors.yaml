@@ -4,8 +4,11 @@
 #
 #   lvsctl play playbooks/failover-and-patch-directors.yaml -t topology.yaml [-e reboot=always]
 #
-# update    the update command (default: uses apt-get, dnf, zypper or apk, whichever is installed)
+# update    a command to run instead of the upgrade of all packages
 # reboot    when to reboot: needed, always or never (default: needed)
+#           A reboot is needed if a newer kernel is installed than runs, or if the package manager asks for one.
+# needs_reboot
+#           a command that replaces this test, and exits with 0 if a reboot is needed
 # timeout   seconds to wait until a director is ready again (default: 600)
 ---
 - name: Update directors one at a time
@@ -15,32 +18,18 @@
   serial: 1
   max_fail_percentage: 0
   vars:
-    update: >-
-      if command -v apt-get; then apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q -y upgrade;
-      elif command -v dnf; then dnf -y upgrade;
-      elif command -v zypper; then zypper -n update;
-      else apk upgrade; fi
-    needs_reboot: "[ -e /run/reboot-required ] || { command -v needs-restarting >/dev/null && ! needs-restarting -r >/dev/null; }"
+    update: null
+    needs_reboot: null
     reboot: needed
     timeout: 600
   tasks:
+    - name: check the variables
+      assert: { that: "reboot in ['needed', 'always', 'never']", fail_msg: "reboot must be needed, always or never", quiet: true }
     - name: wait until the directors are healthy
       wait_healthy: { timeout: 60 }
     - name: fail over to another director
       failover:
-    - name: update packages
-      command:
-        argv: [sh, -c, "{{ update }}"]
-    - name: check whether a reboot is needed
-      command:
-        argv: [sh, -c, "{{ needs_reboot }}"]
-      register: wish
-      changed_when: false
-      failed_when: false
-      check_mode: false
-    - name: reboot
-      reboot: { reboot_timeout: "{{ timeout }}" }
-      when: reboot == 'always' or (reboot == 'needed' and wish.rc == 0)
+    - import_tasks: tasks/patch.yaml
     - name: wait until the director is healthy again
       wait_healthy: { timeout: "{{ timeout }}" }
 

@@ -6,8 +6,11 @@
 #   lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml [--limit web1] [-e reboot=always]
 #
 # batch     how many realservers to update at a time: a number, or a percentage such as 25% (default: 1)
-# update    the update command (default: uses apt-get, dnf, zypper or apk, whichever is installed)
+# update    a command to run instead of the upgrade of all packages
 # reboot    when to reboot: needed, always or never (default: needed)
+#           A reboot is needed if a newer kernel is installed than runs, or if the package manager asks for one.
+# needs_reboot
+#           a command that replaces this test, and exits with 0 if a reboot is needed
 # timeout   seconds to wait until a realserver is healthy again (default: 600)
 ---
 - name: Update realservers in batches
@@ -18,32 +21,16 @@
   max_fail_percentage: 0
   vars:
     batch: 1
-    update: >-
-      if command -v apt-get; then apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q -y upgrade;
-      elif command -v dnf; then dnf -y upgrade;
-      elif command -v zypper; then zypper -n update;
-      else apk upgrade; fi
-    needs_reboot: >-
-      [ -e /run/reboot-required ] || [ -e /var/run/reboot-required ] ||
-      { command -v needs-restarting >/dev/null && ! needs-restarting -r >/dev/null; }
+    update: null
+    needs_reboot: null
     reboot: needed
     timeout: 600
   tasks:
+    - name: check the variables
+      assert: { that: "reboot in ['needed', 'always', 'never']", fail_msg: "reboot must be needed, always or never", quiet: true }
     - name: drain
       drain: { reason: rolling maintenance }
-    - name: update packages
-      command:
-        argv: [sh, -c, "{{ update }}"]
-    - name: check whether a reboot is needed
-      command:
-        argv: [sh, -c, "{{ needs_reboot }}"]
-      register: wish
-      changed_when: false
-      failed_when: false
-      check_mode: false
-    - name: reboot
-      reboot: { reboot_timeout: "{{ timeout }}" }
-      when: reboot == 'always' or (reboot == 'needed' and wish.rc == 0)
+    - import_tasks: tasks/patch.yaml
     - name: wait until health checks pass on every director
       wait_healthy: { timeout: "{{ timeout }}" }
     - name: undrain

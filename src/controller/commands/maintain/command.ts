@@ -70,7 +70,7 @@ A --local command gets the hosts of the batch in $LVS_HOSTS, separated by commas
 goes to stderr. If it fails, all hosts of the batch stay drained. A timeout or a second Ctrl-C ends it.
 
 Examples:
-  lvsctl maintain web1 web2 web3 --run 'apt-get -y upgrade && systemctl reboot'
+  lvsctl maintain web1 web2 --run 'apt-get update --error-on=any && apt-get -y upgrade --with-new-pkgs && reboot'
   lvsctl maintain 'web*' --serial 1,25% --run 'systemctl restart app'   one host first, then a quarter at a time
   lvsctl maintain lb1 lb2 --run 'systemctl reboot'
   lvsctl maintain 'web*' --playbook upgrade.yaml                        run a playbook, which may use \`reboot:\`

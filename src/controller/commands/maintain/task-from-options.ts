@@ -51,7 +51,7 @@ export async function createWork(
   const { run = '', local = '', playbook = '', extraVars } = options;
   if ([run, local, playbook].filter((text) => text.trim() !== '').length !== 1)
     throw new Failure(EXIT.badInput, 'specify exactly one of --run, --local and --playbook', [
-      "example: --run 'apt-get -y upgrade'",
+      "example: --run 'systemctl restart app'",
     ]);
   // Even with --local, lvsctl logs in to a managed realserver to test its paths.
   const managed = cluster.targets.map(({ wanted }) => wanted.host).filter((host) => names.includes(host));

@@ -1,0 +1,43 @@
+/** Tests how the patch playbooks find a kernel that is newer than the running one. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+
+const TASKS = parse(readFileSync(resolve(import.meta.dirname, '../../../playbooks/tasks/patch.yaml'), 'utf8'));
+const SCRIPT = TASKS.find(({ name }) => name === 'look for a newer kernel').shell;
+
+function findNewerKernel(running: string, images: readonly string[], isInstalledAfterBoot = false) {
+  const root = mkdtempSync(join(tmpdir(), 'lvsctl-kernels-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const files = images.map((name) => (name.endsWith('/') ? `lib/modules/${name}vmlinuz` : `boot/vmlinuz-${name}`));
+  for (const path of [...files, 'proc/stat']) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), `btime ${isInstalledAfterBoot ? 1 : 9_999_999_999}\n`);
+  }
+  const script = SCRIPT.replaceAll(/\/(boot|lib|proc)\//g, `${root}$&`);
+  return execFileSync('sh', ['-c', `uname() { echo ${running}; }\n${script}`], { encoding: 'utf8' }).trim();
+}
+
+it.each([
+  ['6.1.0-9-amd64', ['6.1.0-9-amd64', '6.1.0-10-amd64'], '6.1.0-10-amd64'],
+  ['6.1.0-10-amd64', ['6.1.0-9-amd64', '6.1.0-10-amd64', '6.1.0-10-rt-amd64'], ''],
+  ['6.1.0-37-amd64', ['6.1.0-37-amd64', '6.12.43+deb13-amd64'], '6.12.43+deb13-amd64'],
+  ['6.8.0-99-generic', ['6.8.0-100-generic'], '6.8.0-100-generic'],
+  ['5.14.0-427.el9.x86_64', ['0-rescue-4f2a', '5.14.0-427.13.1.el9_4.x86_64/'], '5.14.0-427.13.1.el9_4.x86_64'],
+  ['5.14.0-503.el9.x86_64', ['0-rescue-4f2a', '5.14.0-427.13.1.el9_4.x86_64/', '5.14.0-503.el9.x86_64'], ''],
+  ['6.6.1-0-lts', ['lts'], ''],
+  ['6.1.0-9-amd64', [], ''],
+])('with %s running and %j installed, the newer kernel is %j', (running, images, newer) => {
+  expect(findNewerKernel(running, images)).toBe(newer);
+});
+
+it.each([
+  ['6.1.0-9-amd64', '6.1.0-9-amd64', '6.1.0-9-amd64'],
+  ['6.6.1-0-lts', 'lts', 'lts'],
+  ['6.1.0-9-amd64', '6.1.0-8-amd64', ''],
+])('with %s running and %s written after the boot, the newer kernel is %j', (running, image, newer) => {
+  expect(findNewerKernel(running, [image], true)).toBe(newer);
+});
