@@ -1,11 +1,13 @@
-/** Tests the shell prelude with uutils, the coreutils of Ubuntu 25.10 and later. */
+/** Tests the shell prelude and the module `file` with uutils, the coreutils of Ubuntu 25.10 and later. */
+
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderScript } from '../../src/controller/transport/shell/render-script.ts';
+import { runModule } from '../controller/playbook/run-module.ts';
 import { unpackPackages } from '../unpack-packages.ts';
 
 it('writes a file durably without syncing every file system', async () => {
@@ -22,3 +24,17 @@ it('writes a file durably without syncing every file system', async () => {
   expect(readFileSync(path, 'utf8')).toBe('content');
   expect(stderr.match(/\b\w*sync\w*(?=\()/g), stderr).toEqual(['fdatasync', 'syncfs']);
 });
+
+it.each([{ owner: '1' }, { group: '1' }, { mode: '0700' }])(
+  'reports a change of %j inside a folder once',
+  async (wanted) => {
+    const root = await unpackPackages(['rust-coreutils', 'strace']);
+    const path = mkdtempSync(join(tmpdir(), 'lvsctl-uutils-'));
+    onTestFinished(() => rmSync(path, { recursive: true }));
+    const environment = { PATH: `${root}/usr/lib/cargo/bin/coreutils:/usr/bin` };
+    const run = () => runModule('file', { path, recurse: true, ...wanted }, { environment });
+    run();
+    writeFileSync(join(path, 'new'), '');
+    expect([run(), run()]).toMatchObject([{ changed: true }, { changed: false }]);
+  },
+);

@@ -14,18 +14,19 @@ const NONCE = '0'.repeat(32);
 export interface RunModuleOptions {
   readonly check?: boolean;
   readonly shell?: readonly string[];
+  readonly environment?: Record<string, string>;
 }
 
 /** @param args must already have the types that the module declares; only defaults are filled in here */
 export function runModule(name: string, args: Record<string, unknown>, options: RunModuleOptions = {}): ModuleResult {
-  const { check = false, shell: [shell = 'sh', ...flags] = ['sh'] } = options;
+  const { check = false, environment = {}, shell: [shell = 'sh', ...flags] = ['sh'] } = options;
   const module = MODULES_BY_NAME.get(name) as HostModule;
   const defaults = Object.entries(module.arguments).map(([key, argument]) => [key, argument.default]);
   const values = { ...Object.fromEntries(defaults), ...args } as never;
   const context = { check, diff: true, file, evaluate: () => null, render: (text: string) => text, extraArguments: {} };
   const text = module.step(values, context);
   if (typeof text === 'string') return { changed: false, failed: true, msg: text };
-  const steps = [FUNCTIONS_STEP, buildTaskStep(text, { name, check, diff: true, environment: {}, user: null })];
+  const steps = [FUNCTIONS_STEP, buildTaskStep(text, { name, check, diff: true, environment, user: null })];
   const input = PRELUDE + renderScript(steps, NONCE);
   const { stdout, stderr } = spawnSync(shell, flags, { input });
   const transcript = new Transcript(steps, NONCE);

@@ -54,20 +54,21 @@ case $dest in ?*/) dest=\${dest%/} ;; esac
 print_field dest "$dest"
 exists() { [ -e "$dest" ] || [ -L "$dest" ]; }
 
-# With -c, chown and chmod print what they change. In check mode, find lists what they would change.
+# What chown -c prints, and where, differs between implementations, so the attributes are compared instead.
+sum_attributes() { find "$dest" -exec stat -c '%u %g %a' {} + | cksum; }
 set_attributes_recursively() {
   if checking; then
-    lvs_all=$({
+    [ -z "$({
       [ -z "$owner" ] || find "$dest" ! -user "$owner"
       [ -z "$group" ] || find "$dest" ! -group "$group"
       case $mode in '' | *[!0-7]*) ;; *) find "$dest" ! -type l ! -perm "$mode" ;; esac
-    } 2>/dev/null)
-  else
-    lvs_all=$({
-      [ -z "$owner$group" ] || chown -Rhc -- "$owner\${group:+:$group}" "$dest"
-    } && { [ -z "$mode" ] || chmod -Rc -- "$mode" "$dest"; }) || fail "cannot change the owner or mode of the files in $dest"
+    } 2>/dev/null)" ] || changed
+    return
   fi
-  [ -z "$lvs_all" ] || changed
+  lvs_before=$(sum_attributes)
+  { [ -z "$owner$group" ] || chown -Rh -- "$owner\${group:+:$group}" "$dest"; } &&
+    { [ -z "$mode" ] || chmod -R -- "$mode" "$dest"; } || fail "cannot change the owner or mode of the files in $dest"
+  [ "$(sum_attributes)" = "$lvs_before" ] || changed
 }
 
 case $state in
