@@ -11,6 +11,7 @@ export const SOAK_ONLY = {
     'included-files',
     'inventories-with-ansible',
     'maintain-interrupted',
+    'old-bird',
     'ownership',
     'play-drains',
     'site-playbooks',

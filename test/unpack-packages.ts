@@ -17,14 +17,31 @@ for name in $(awk '$1 == "Inst" { print $2 }' plan); do
   dpkg-deb --fsys-tarfile "$name"_*.deb | tar -x --keep-directory-symlink -C root
 done`;
 
+const SUITE_SCRIPT = `echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian $1 main" >sources
+mkdir -p lists/partial
+get() {
+  apt-get -qq -o Dir::Etc::sourcelist="$PWD/sources" -o Dir::Etc::sourceparts=- -o Dir::State::lists="$PWD/lists" \\
+    -o Dir::State::status=/dev/null -o Dir::Cache="$PWD" -o APT::Sandbox::User=root "$@"
+}
+get update && get download "$2" && dpkg-deb -x "$2"_*.deb root`;
+
 /** Returns a folder with the files of the packages, and of those dependencies that this machine lacks. */
-export async function unpackPackages(names: readonly string[]) {
+export function unpackPackages(names: readonly string[]) {
+  return unpack(UNPACK_SCRIPT, names);
+}
+
+/** Returns a folder with the files of a package from another release of Debian, without its dependencies. */
+export function unpackFromSuite(suite: string, name: string) {
+  return unpack(SUITE_SCRIPT, [suite, name]);
+}
+
+async function unpack(script: string, names: readonly string[]) {
   const folder = join(CACHE, `packages-${names.join('-')}`);
   if (existsSync(folder)) return folder;
   await mkdir(CACHE, { recursive: true });
   const temporary = await mkdtemp(`${folder}-`);
   try {
-    await execa('sh', ['-euc', UNPACK_SCRIPT, 'sh', ...names], { cwd: temporary, timeout: TIMEOUT_MS });
+    await execa('sh', ['-euc', script, 'sh', ...names], { cwd: temporary, timeout: TIMEOUT_MS });
     await rename(join(temporary, 'root'), folder).catch((error) => {
       if (!existsSync(folder)) throw error;
     });

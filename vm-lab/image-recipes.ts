@@ -56,6 +56,7 @@ const LABELS_FILE = '/etc/lab-selinux-labels';
 
 /** pam_systemd is removed because it starts a user manager at each login, which takes seconds under emulation. */
 const QEMU_CUSTOMIZE_SCRIPT = `${CUSTOMIZE_SCRIPT}systemctl --quiet disable firewalld.service NetworkManager.service
+systemctl --quiet disable fapolicyd docker.service docker.socket containerd $(ls /usr/lib/systemd/system | grep -E '^(podman|netavark)[^@]*$')
 systemctl --quiet mask serial-getty@.service systemd-firstboot.service
 sed -i /pam_systemd/d /etc/pam.d/common-session
 rm -f /.autorelabel
@@ -82,6 +83,14 @@ export const QEMU_RECIPE: ImageRecipe = {
     'selinux-policy-default',
     'selinux-utils',
     'policycoreutils',
+    'fapolicyd',
+    'docker.io',
+    'docker-cli',
+    'podman',
+    'busybox-static',
+    'dnf',
+    'dnf-plugins-core',
+    'rpm',
   ],
   // A small initramfs is quicker to build and to unpack.
   earlyFiles: {

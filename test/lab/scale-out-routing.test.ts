@@ -132,8 +132,8 @@ it('maintains a director that runs FRR, and withdraws its route when the agent h
   expect(await countLost()).toBe(0);
 }, 600_000);
 
-it('configures FRR as the router, with a password, a standby and communities', async () => {
-  const peer = 'router: { address: 10.77.1.23, asn: 64512, password: "s3cret#!" }';
+it('configures FRR as the router, with a password, TTL security, a standby and communities', async () => {
+  const peer = 'router: { address: 10.77.1.23, asn: 64512, password: "s3cret#!", ttl_security: true }';
   const edit = (text) =>
     text
       .replace(/router: .*/, peer)
@@ -152,11 +152,11 @@ it('configures FRR as the router, with a password, a standby and communities', a
     (all) => all.length === 3 && all.some(({ multipath }) => multipath),
     90_000,
   );
-  const summarize = ({ peer, metric, multipath = false, community, largeCommunity }) =>
-    `${peer.peerId} ${metric} ${multipath} ${community.string} ${largeCommunity.string}`;
+  const summarize = ({ peer, metric, aspath, multipath = false, community, largeCommunity }) =>
+    `${peer.peerId} ${metric} ${aspath.length} ${multipath} ${community.string} ${largeCommunity.string}`;
   expect(paths.map(summarize).sort()).toEqual([
-    '10.77.1.11 200 false 64512:100 4200000000:1:2',
-    '10.77.1.12 100 true 64512:100 4200000000:1:2',
-    '10.77.1.13 100 true 64512:100 4200000000:1:2',
+    '10.77.1.11 200 6 false 64512:100 4200000000:1:2',
+    '10.77.1.12 100 1 true 64512:100 4200000000:1:2',
+    '10.77.1.13 100 1 true 64512:100 4200000000:1:2',
   ]);
 }, 400_000);

@@ -310,6 +310,11 @@ describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_
       expect(checkPrograms(SHARING_LB1, facts, null)).toEqual([]);
       expect(JSON.stringify(listAcceptRules(SHARING_LB1, facts))).not.toContain('u32');
       expect(listFirewallWarnings(SHARING_LB1, facts).join()).toMatch(/large answers hang.*module xt_u32/);
+      const rhel = { ...facts, system: { ...facts.system, distribution: ['rhel'], kernel: '5.14.0-503.el9.x86_64' } };
+      expect(listFirewallWarnings(SHARING_LB1, rhel).join()).toMatch(/large answers hang.*no package has xt_u32/);
+      const advice = listFirewallProblems({ ...SHARING_LB1, opens: false }, rhel).join();
+      expect(advice).toMatch(/no package has xt_u32.*--notrack/s);
+      expect(advice).not.toMatch(/dnf install|-m u32/);
     });
 
     it.runIf(inject('soak'))('warns before it removes an ICMP rule that the host cannot replace', async () => {

@@ -60,7 +60,7 @@ export class StateCollector {
       holds: roles.holds,
       relays: handOvers.state,
       lent: this.#components.temporarySysctls.all,
-      exchange: { key: peerSync.key(), peers: peerSync.peers(toEpochMs) },
+      exchange: { ...peerSync.readFingerprints(), peers: peerSync.peers(toEpochMs) },
       vrrp: { alive: vrrpClient.isAlive, report: vrrpClient.report },
       getTrackerProblem: (kind, name) => trackers.getProblem(kind, name),
       alarms: [

@@ -1,6 +1,7 @@
 /** Asks BIRD questions over its control socket. */
 import { statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
+import { dirname } from 'node:path';
 import { type BirdReply, parseReply } from '../wire/bird-replies.ts';
 
 export const BIRD_SOCKET = '/run/bird/bird.ctl';
@@ -38,11 +39,14 @@ export class BirdClient {
   }
 }
 
-/** The socket belongs to BIRD's user and group, and the agent lacks CAP_DAC_OVERRIDE. connect(2) is called at once. */
+/**
+ * The socket belongs to BIRD's user and group, and the agent lacks CAP_DAC_OVERRIDE. With BIRD's RPM packages, only
+ * that group may enter the folder. On Debian, the folder can belong to root. connect(2) is called at once.
+ */
 function connectAsGroup(path: string): Socket {
   const own = process.getegid?.() ?? 0;
-  process.setegid?.(statSync(path).gid);
   try {
+    for (const step of [dirname(path), path]) process.setegid?.(statSync(step).gid);
     return connect(path)
       .setEncoding('utf8')
       .on('error', () => {});

@@ -163,9 +163,8 @@ export class PeerSync {
     }));
   }
 
-  /** Re-reads the key file and returns the key's fingerprint, or null if there is no usable key. */
-  key(): string | null {
-    return this.#transport.key();
+  readFingerprints(): ReturnType<SignedTransport['readFingerprints']> {
+    return this.#transport.readFingerprints();
   }
 
   alarms(): string[] {

@@ -1,10 +1,9 @@
 /**
  * Loads the cluster's shared peer sync key. lvsctl generates the key and installs it on every director, in a root-only
- * file with two lines: the fingerprint and the 32-byte key in hex. After a key change, a director signs with both keys
- * and accepts both for a while, so that directors can be updated one at a time without losing contact.
+ * file. During a key change, a director signs with both keys and accepts both, so that the directors stay in contact.
  */
 
-import { parseKeyFile } from '../../model/config/peer-sync-settings.ts';
+import { KEY_SUFFIXES, parseKeyFile } from '../../model/config/peer-sync-settings.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { sha256 } from './datagram-signature.ts';
 
@@ -14,6 +13,7 @@ const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;
 interface Key {
   readonly id: string;
   readonly bytes: Uint8Array;
+  readonly replacements: number;
 }
 
 export class PeerSyncKeys {
@@ -23,9 +23,9 @@ export class PeerSyncKeys {
   /** The key that was current before the file was replaced, if that happened while this process was running. */
   #replaced: { readonly key: Key; readonly until: number } | null = null;
   #previousOnDisk: Key | null = null;
+  #next: Key | null = null;
   #error: string | null = null;
 
-  /** @param path - the key file; the previous key is in `<path>.former` */
   constructor(runtime: Runtime, path: string) {
     this.#path = path;
     this.#runtime = runtime;
@@ -34,7 +34,9 @@ export class PeerSyncKeys {
 
   /** Re-reads the key files. If the key file was deleted, its key stays in use until a new one appears. */
   refresh(): void {
-    const former = `${this.#path}.former`;
+    const former = this.#path + KEY_SUFFIXES.former;
+    // Read first, so that the new key is found in one of the two files while it is renamed.
+    [this.#next] = readKey(this.#runtime, this.#path + KEY_SUFFIXES.next);
     const [key, error] = readKey(this.#runtime, this.#path);
     this.#error = error;
     this.#previousOnDisk = isRecent(this.#runtime, former) ? readKey(this.#runtime, former)[0] : null;
@@ -48,13 +50,25 @@ export class PeerSyncKeys {
   get all(): readonly Uint8Array[] {
     const before =
       this.#replaced !== null && this.#replaced.until > this.#runtime.clock.wall() ? this.#replaced.key : null;
-    const known = [this.#current, before, this.#previousOnDisk].filter((key) => key !== null);
+    // The purpose of `lvsctl replace-key` is that no earlier key works.
+    const earlier = this.#current?.replacements ? [] : [before, this.#previousOnDisk];
+    const known = [this.#pending, this.#current, ...earlier].filter((key) => key !== null);
     return known.filter((key) => known.find(({ id }) => id === key.id) === key).map(({ bytes }) => bytes);
   }
 
   /** Fingerprint of the key in the file, or null if the file has no usable key. */
   get id(): string | null {
     return this.#error === null ? (this.#current?.id ?? null) : null;
+  }
+
+  /** Fingerprint of the key of an unfinished replacement, or null. */
+  get nextId(): string | null {
+    return this.#pending?.id ?? null;
+  }
+
+  /** A director that has missed a replacement can still have the file of an earlier, interrupted one. */
+  get #pending(): Key | null {
+    return this.#next !== null && this.#next.replacements > (this.#current?.replacements ?? 0) ? this.#next : null;
   }
 
   /** Why the file has no usable key, or null. */
@@ -72,7 +86,7 @@ function readKey({ fs }: Runtime, path: string): [Key, null] | [null, string] {
     const key = parseKeyFile(fs.readFileSync(path, 'utf8'), sha256);
     return key === undefined
       ? [null, `the key file ${path} is corrupt; delete it and run \`lvsctl apply\``]
-      : [{ id: key.id, bytes: Buffer.from(key.hex, 'hex') }, null];
+      : [{ id: key.id, bytes: Buffer.from(key.hex, 'hex'), replacements: key.replacements }, null];
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return [null, code === 'ENOENT' ? `the key file ${path} is missing; run \`lvsctl apply\` to create it` : message];

@@ -74,10 +74,10 @@ export class SignedTransport {
     return this.#keys.all.length > 0;
   }
 
-  /** Re-reads the key file and returns the key's fingerprint. */
-  key(): string | null {
+  /** Re-reads the key files. A fingerprint is null if there is no such key. */
+  readFingerprints(): { key: string | null; nextKey: string | null } {
     this.#keys.refresh();
-    return this.#keys.id;
+    return { key: this.#keys.id, nextKey: this.#keys.nextId };
   }
 
   /** The reason why no datagram can be sent, or null if sending is possible. */

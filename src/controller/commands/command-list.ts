@@ -175,6 +175,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         summary: 'run an Ansible-style playbook (no Python needed on the hosts)',
         load: async () => (await import('./play/command.ts')).playCommand(),
       },
+      {
+        name: 'replace-key',
+        summary: 'replace the key that authenticates the messages between directors',
+        load: async () => (await import('./replace-key.ts')).replaceKeyCommand(),
+      },
     ],
   },
   {

@@ -5,7 +5,7 @@ import type { AnnouncementConfig, BgpPeerConfig } from './schema/bgp.ts';
 
 /** The dummy interface of the leases: addresses with a lifetime, which the routing daemon exports. */
 export const LEASE_INTERFACE = 'lvs0';
-/** The dummy interface of the permanent addresses, which BIRD exports with a worse MED. */
+/** The dummy interface of the permanent addresses, which BIRD exports with a worse rank. */
 export const LAST_RESORT_INTERFACE = 'lvs1';
 /** The alias by which the agent and `lvsctl destroy` know that the two interfaces are theirs. */
 export const INTERFACE_ALIAS = 'lvs-agent announcements';
@@ -20,8 +20,31 @@ export const BGP_PASSWORD = {
   format: '1 to 80 printable ASCII characters, without double quotes and backslashes',
 } as const;
 
-/** A router prefers the lowest MED. */
-export const MED = { active: 100, standby: 200, addedForLastResort: 200 } as const;
+export interface RouteRank {
+  readonly med: number;
+  /** How many more times the directors' AS is put into the AS path. */
+  readonly prepends: number;
+}
+
+/**
+ * A router prefers the shortest AS path, and then the lowest MED. A MED does not pass to a further AS (RFC 4271, 5.1.4).
+ * A step of 5 outweighs the way from another rack, through a leaf, spine and super-spine with an AS each.
+ */
+export const RANKS = {
+  active: { lease: { med: 100, prepends: 0 }, lastResort: { med: 300, prepends: 10 } },
+  standby: { lease: { med: 200, prepends: 5 }, lastResort: { med: 400, prepends: 15 } },
+} as const satisfies Record<string, Record<string, RouteRank>>;
+
+/** A router in the directors' own AS would reject a path with that AS as a loop. */
+export function isInternal(peer: BgpPeerConfig, asn: number | null): boolean {
+  return peer.asn === asn;
+}
+
+/**
+ * The source ports of BFD must be at least 49152 (RFC 5881, section 4), and BIRD takes any ephemeral port. The range
+ * ends below the ports of the health checks.
+ */
+export const BFD_PORT_RANGE = { key: 'net.ipv4.ip_local_port_range', first: 49_152, last: 60_999 } as const;
 
 /** A router ID has the form of an IPv4 address. Without one, the end of an IPv6 address differs between directors. */
 export function chooseRouterId(own: readonly { readonly address: Address }[]): string {

@@ -35,21 +35,35 @@ export function listPeerSyncEndpoints({ directors }: Config): PeerSyncEndpoint[]
   );
 }
 
+export interface PeerSyncKey {
+  /** The fingerprint, which is safe to show. */
+  readonly id: string;
+  /** The secret, 32 bytes. */
+  readonly hex: string;
+  /** How often `lvsctl replace-key` has been started in the cluster. Of two keys, the one with the higher count is newer. */
+  readonly replacements: number;
+}
+
+/** The suffixes of the files beside the key file: the key before an `apply`, and the key that is about to replace it. */
+export const KEY_SUFFIXES = { former: '.former', next: '.next' } as const;
+
 /**
- * Formats the file for the key that all directors of a cluster share. The first line is the key's fingerprint, which is
- * safe to show. The second line is the secret key, 32 bytes in hex.
+ * Formats the file for the key that all directors of a cluster share: the fingerprint, the secret, and a count that is
+ * not 0, each on a line. Releases before 0.26.0 ignore the third line.
  * @param digest - computes SHA-256 in hex. It is a parameter because code in this folder may not import node:crypto.
  */
-export function formatKeyFile(hex: string, digest: (text: string) => string): string {
-  return `${computeFingerprint(hex, digest)}\n${hex}\n`;
+export function formatKeyFile(hex: string, digest: (text: string) => string, replacements = 0): string {
+  return `${computeFingerprint(hex, digest)}\n${hex}\n${replacements === 0 ? '' : `replacements ${replacements}\n`}`;
 }
 
 /** Parses the key file that `formatKeyFile` produces. Returns undefined if the file is corrupt. */
-export function parseKeyFile(text: string, digest: (text: string) => string): { id: string; hex: string } | undefined {
+export function parseKeyFile(text: string, digest: (text: string) => string): PeerSyncKey | undefined {
   const [id, hex = ''] = text.split('\n');
-  return /^[0-9a-f]{64}$/.test(hex) && id === computeFingerprint(hex, digest) ? { id, hex } : undefined;
+  const isValid = /^[0-9a-f]{64}$/.test(hex) && id === computeFingerprint(hex, digest);
+  const replacements = Number(/^replacements (\d{1,9})$/m.exec(text)?.[1] ?? 0);
+  return isValid ? { id, hex, replacements } : undefined;
 }
 
-function computeFingerprint(hex: string, digest: (text: string) => string): string {
+export function computeFingerprint(hex: string, digest: (text: string) => string): string {
   return digest(hex).slice(0, 32);
 }

@@ -48,6 +48,8 @@ const exchangeState = z.object({
    * key.
    */
   key: z.string().nullable(),
+  /** The fingerprint of the new key while `lvsctl replace-key` has not finished. Absent before release 0.26.0. */
+  nextKey: z.string().nullable().optional(),
   peers: z.array(
     z.object({
       director: z.string(),

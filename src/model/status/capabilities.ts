@@ -6,10 +6,18 @@ import type { AgentState } from './agent-state.ts';
 
 /**
  * `timed_weight` stands for `until` in `POST /v1/weight`, `config_changes` for `base` in `PUT /v1/config`,
- * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`, `trial` for the routes of a trial, and
- * `roles_and_standbys` for the keys `role`, `standby` and `action: reset` in a configuration.
+ * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`, `trial` for the routes of a trial,
+ * `roles_and_standbys` for the keys `role`, `standby` and `action: reset` in a configuration, and
+ * `key_replacement` for the files of `lvsctl replace-key`.
  */
-export const CAPABILITIES = ['timed_weight', 'config_changes', 'withdrawal', 'trial', 'roles_and_standbys'] as const;
+export const CAPABILITIES = [
+  'timed_weight',
+  'config_changes',
+  'withdrawal',
+  'trial',
+  'roles_and_standbys',
+  'key_replacement',
+] as const;
 
 export function hasCapability({ capabilities = [] }: AgentState, name: (typeof CAPABILITIES)[number]): boolean {
   return capabilities.includes(name);

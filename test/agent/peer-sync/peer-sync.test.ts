@@ -360,11 +360,11 @@ describe('a new key', () => {
     expect([lb1.peerSync.alarms(), lb2.peerSync.alarms()]).toEqual([[], []]);
     lb2.takeKey();
     directors.clock.advance(15_000);
-    expect(lb2.peerSync.key()).toBe(null);
+    expect(lb2.peerSync.readFingerprints().key).toBe(null);
     lb2.giveKey(OTHER);
     directors.clock.advance(3_700_000);
     expect([getPeer(lb1)?.agrees, getPeer(lb2)?.agrees]).toEqual([true, true]);
-    expect(lb2.peerSync.key()).toBe(lb1.peerSync.key());
+    expect(lb2.peerSync.readFingerprints().key).toBe(lb1.peerSync.readFingerprints().key);
   });
 });
 

@@ -81,6 +81,19 @@ describe('the key file', () => {
     expect(hex(keys.all)).toEqual(['02']);
   });
 
+  it('accepts the key of a replacement, and no earlier key once it is the current one', () => {
+    const format = (key, count) => `${keyText(key)}replacements ${count}\n`;
+    writeFileSync(path, keyText(ONE));
+    writeFileSync(`${path}.next`, format(TWO, 2));
+    const keys = new PeerSyncKeys(createRuntime({ wall: () => now }), path);
+    expect([hex(keys.all), keys.nextId]).toEqual([['02', '01'], getFingerprint(TWO)]);
+    writeFileSync(path, format(TWO, 2));
+    writeFileSync(`${path}.former`, keyText(ONE));
+    writeFileSync(`${path}.next`, format(THREE, 1));
+    keys.refresh();
+    expect([hex(keys.all), keys.nextId]).toEqual([['02'], null]);
+  });
+
   it('is supplemented by the .former file at start-up, if that is less than an hour old', () => {
     writeFileSync(path, keyText(TWO));
     writeFileSync(`${path}.former`, keyText(THREE));

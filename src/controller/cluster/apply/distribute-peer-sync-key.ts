@@ -24,8 +24,8 @@ export async function withExchangeKey(run: Run, directors: readonly HostRun[]): 
   const text = source === undefined ? null : await readExchangeKey(run, source);
   if (text === undefined) return null;
   // If the key file on the source director is corrupt, generate a new key for all directors.
-  const hex = parseKeyFile(text ?? '', run.shared.digest)?.hex ?? randomBytes(32).toString('hex');
-  const file = formatKeyFile(hex, run.shared.digest);
+  const key = parseKeyFile(text ?? '', run.shared.digest);
+  const file = formatKeyFile(key?.hex ?? randomBytes(32).toString('hex'), run.shared.digest, key?.replacements);
   return {
     ...run,
     shared: { ...run.shared, exchange: { id: file.split('\n')[0] ?? null, file: { secret: file } } },

@@ -14,6 +14,7 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
   'state.keys_unsupported': 'host',
   'state.service_disabled': 'checks',
   'state.peer_not_heard': 'host',
+  'state.key_not_replaced': 'host',
   'state.table_not_programmed': 'ipvs',
   'state.no_healthy_realserver': 'checks',
   'state.realserver_down': 'checks',
@@ -29,6 +30,7 @@ const STEPS: Readonly<Record<string, Finding['step']>> = {
 const PROBLEM_WARNINGS = new Set([
   'state.master_command_failed',
   'state.command_out_of_order',
+  'state.key_not_replaced',
   'state.realserver_down',
   'path.probe_failed',
   'path.not_listening',

@@ -9,15 +9,17 @@ import type { ClusterContext } from './plan.ts';
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**
- * Chooses the key with which the agents authenticate the state that they exchange. The key that most directors already
- * have wins. If no director has a key, a new key is generated, but only if every director could be read.
+ * Chooses the key with which the agents authenticate the state that they exchange. The newest key of `lvsctl replace-key`
+ * wins, so that a director that has missed it cannot bring the old one back. Otherwise, the key of most directors wins.
+ * If no director has a key, a new key is generated, but only if every director could be read.
  * @param directors - the number of directors in the topology, including those that were not read
  */
 export function chooseExchangeKey(snapshots: readonly HostSnapshot[], directors: number): ExchangeKey {
   const read = snapshots.flatMap((snapshot) =>
     'facts' in snapshot && snapshot.facts.agent !== null ? [snapshot.facts.agent] : [],
   );
-  const ids = read.flatMap(({ exchangeKey }) => exchangeKey ?? []);
+  const newest = Math.max(0, ...read.map(({ keyReplacements = 0 }) => keyReplacements));
+  const ids = read.flatMap(({ exchangeKey, keyReplacements = 0 }) => (keyReplacements === newest && exchangeKey) || []);
   const count = (id: string): number => ids.filter((candidate) => candidate === id).length;
   const id = ids.reduce<string | null>(
     (best, item) => (best !== null && count(best) >= count(item) ? best : item),

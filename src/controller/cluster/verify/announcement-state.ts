@@ -1,5 +1,5 @@
 /** Verifies that the directors announce their VIPs to a router, and choose the same realservers. Does no I/O. */
-import { LEASE_INTERFACE, listBgpSessions } from '../../../model/config/bgp.ts';
+import { BFD_PORT_RANGE, LEASE_INTERFACE, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AnnouncementConfig } from '../../../model/config/schema/bgp.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
@@ -141,7 +141,8 @@ function verifySession(config: Config, director: string, session: SessionState):
   if (bfd !== 'down') return [];
   const message = `${director}: BFD with ${peer} (${address}) is down, so the router notices a crash only after the hold time`;
   const hint = `check that UDP port 3784 is open in both directions between ${director} and ${address}, and that the router uses BFD for this neighbour; or set bgp.peers.${peer}.bfd to false`;
-  return [createStateFinding('state.bfd_down', { director }, message, [hint])];
+  const portHint = `some routers drop BFD packets from source ports below ${BFD_PORT_RANGE.first}; lvsctl plan shows whether BIRD uses such a port`;
+  return [createStateFinding('state.bfd_down', { director }, message, [hint, portHint])];
 }
 
 /** In the state Connect, the error that BIRD shows is that of an earlier attempt, and can have another cause. */
@@ -167,12 +168,16 @@ function suggestFix(config: Config, director: string, { peer: name, address, det
     return `the router is not in AS ${session.peer.asn}: check ${key}.asn against the router's own AS number`;
   if (/BFD session down/i.test(error))
     return `check that UDP port 3784 (BFD) is open in both directions between ${own} and ${address}`;
+  // If only one end has TTL security, the TCP connection can open in one direction, and then fail in any way.
+  const ttl = session.peer.ttlSecurity
+    ? `that the router uses TTL security too (${key}.ttl_security is set)`
+    : `whether the router uses TTL security (${key}.ttl_security is not set)`;
   if (/Received:|refused|reset|closed/i.test(error))
-    return `the router rejects the session: check that it runs BGP and has ${neighbour}, and read its log`;
-  // TCP drops a segment with a wrong MD5 signature silently (RFC 2385), so it looks like a firewall.
+    return `the router rejects the session: check that it runs BGP and has ${neighbour}, check ${ttl}, and read its log`;
+  // TCP silently drops a segment with a wrong MD5 signature (RFC 2385) or TTL (RFC 5082), so it looks like a firewall.
   const password =
     session.peer.password === null
       ? `whether the router needs a password (${key}.password is not set)`
       : `that ${key}.password is the router's password for ${own}`;
-  return `the router does not answer: check ${password}, that TCP port 179 is open, and ${key}.address`;
+  return `the router does not answer: check ${password}, ${ttl}, that TCP port 179 is open, and ${key}.address`;
 }

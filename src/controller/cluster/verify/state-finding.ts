@@ -52,6 +52,7 @@ const SEVERITIES = {
   'state.multiple_masters': 'failure',
   'state.master_not_heard': 'failure',
   'state.peer_not_heard': 'failure',
+  'state.key_not_replaced': 'warning',
   'state.external_vip_missing': 'failure',
   'state.external_vip_unknown': 'not-verified',
   'state.external_vip_duplicated': 'warning',

@@ -52,9 +52,16 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Ver
         ...verifyPeerSync(director, state, views),
         ...verifyServices(selectDirectorConfig(config, director), director, state),
         ...verifyApplications(director, state),
+        ...verifyKeyReplacement(director, state),
         ...verifyDirector(director, state, views),
       ]),
   ];
+}
+
+function verifyKeyReplacement(director: string, { exchange }: AgentState): VerificationFinding[] {
+  if (!exchange?.nextKey) return [];
+  const message = `${director} still accepts the old peer sync key, because its replacement has not finished`;
+  return [createStateFinding('state.key_not_replaced', { director }, message, ['run lvsctl replace-key'])];
 }
 
 /** Reports each peer that should be sending to this director but is not heard. */

@@ -56,6 +56,7 @@ export function exportRoutingCommand(daemon: Daemon): Command {
       'with `daemon: external`: add a session with this router (may be repeated)',
       collectRepeated,
     )
+    .option('--ttl-security', 'with --peer: use TTL security on these sessions')
     .option('--secrets', 'include passwords, which are omitted by default (exit code 2)')
     .addHelpText('after', formatExamples(daemon))
     .action(async (topology: string | undefined, _options, command: Command) => {
@@ -154,6 +155,7 @@ async function withPassword(peer: BgpPeerConfig, daemon: Daemon, { secrets }: Ro
 export interface SessionOptions {
   readonly asn?: string;
   readonly peer?: readonly string[];
+  readonly ttlSecurity?: boolean;
 }
 
 /** The defaults of `bgp.peers`. */
@@ -164,7 +166,15 @@ const MAX_ASN = 0xffff_fffe;
  * Reads --asn and --peer. They stand in for `bgp.asn` and `bgp.peers`, which an external daemon does not have.
  * @throws Failure (bad input), with all problems
  */
-function withSessionOptions(config: Config, bgp: BgpConfig, { asn, peer = [] }: SessionOptions): BgpConfig {
+function withSessionOptions(
+  config: Config,
+  bgp: BgpConfig,
+  { asn, peer = [], ttlSecurity }: SessionOptions,
+): BgpConfig {
+  if (ttlSecurity && peer.length === 0)
+    throw new Failure(EXIT.badInput, '--ttl-security needs --peer', [
+      'for a router of bgp.peers, set its `ttl_security`',
+    ]);
   if (asn === undefined && peer.length === 0) return bgp;
   if (bgp.daemon === 'bird')
     throw new Failure(EXIT.badInput, '--asn and --peer are only for `daemon: external`', [
@@ -179,7 +189,7 @@ function withSessionOptions(config: Config, bgp: BgpConfig, { asn, peer = [] }: 
   const valid = peers.filter((found) => typeof found !== 'string');
   if (new Set(valid.map(({ address }) => address)).size < valid.length) problems.push('--peer names an address twice');
   if (problems.length > 0) throw new Failure(EXIT.badInput, problems.join('; '));
-  return { ...bgp, asn: Number(asn), peers: valid };
+  return { ...bgp, asn: Number(asn), peers: valid.map((own) => (ttlSecurity ? { ...own, ttlSecurity } : own)) };
 }
 
 function isAsn(text: string): boolean {

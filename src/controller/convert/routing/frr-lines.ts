@@ -1,6 +1,7 @@
 /** Renders FRR configuration for a director with `daemon: external`, and for a router. */
+
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
-import { LEASE_INTERFACE, listPrefixes, MED } from '../../../model/config/bgp.ts';
+import { isInternal, LEASE_INTERFACE, listPrefixes, RANKS } from '../../../model/config/bgp.ts';
 import type { BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
 import { type DirectorRouting, describeHashPolicy, type MarkedRoutes, type RouterRouting } from './routing-subject.ts';
 
@@ -19,7 +20,13 @@ export function renderFrrDirector(routing: DirectorRouting): string {
   const { cluster, director, routerId, asn, families, sessions } = routing;
   const neighbours = sessions.map(({ peer, source }) => ({ ...peer, source: source.address, peer }));
   const redistribute = (family: Family): string[] => [`redistribute connected route-map lvs-leases${family}`];
-  const bgp = renderBgp({ asn, routerId, families, neighbours }, redistribute, () => ['lvs-none', 'lvs-vips']);
+  const isStandby = routing.marked.some(({ rank }) => rank.prepends > 0);
+  const getOutbound = (peer: BgpPeerConfig): string =>
+    isStandby && !isInternal(peer, asn) ? 'lvs-standby' : 'lvs-vips';
+  const bgp = renderBgp({ asn, routerId, families, neighbours }, redistribute, ({ peer }) => [
+    'lvs-none',
+    getOutbound(peer),
+  ]);
   return [
     `! FRR on director ${director} of cluster ${cluster}: exports the VIPs that the agent puts on ${LEASE_INTERFACE}.`,
     describeDaemons(neighbours),
@@ -27,11 +34,25 @@ export function renderFrrDirector(routing: DirectorRouting): string {
     '! An address family has only one "redistribute connected". If you have one, merge the two route maps.',
     ...families.flatMap((family) => renderLeaseMap(family, routing.marked)),
     ...renderBlock('route-map lvs-vips permit 10', [`match tag ${LEASE_TAG}`]),
+    ...(isStandby ? renderStandbyMap(asn) : []),
     ...renderBlock('route-map lvs-none deny 10', []),
     ...renderBfd(neighbours),
     ...(asn === null ? ['! Add these lines with your own AS number, or export again with --asn:'] : []),
     ...bgp.map((line) => (asn === null ? `! ${line}` : line)),
   ].join('\n');
+}
+
+function renderStandbyMap(asn: number | null): string[] {
+  const { med, prepends } = RANKS.standby.lease;
+  const tag = `match tag ${LEASE_TAG}`;
+  return [
+    ...renderBlock('route-map lvs-standby permit 10', [
+      tag,
+      `match metric ${med}`,
+      `set as-path prepend${` ${asn}`.repeat(prepends)}`,
+    ]),
+    ...renderBlock('route-map lvs-standby permit 20', [tag]),
+  ];
 }
 
 /** A redistributed route has the origin `incomplete`, which keeps it out of a multipath route with BIRD's. */
@@ -46,14 +67,14 @@ function renderLeaseMap(family: Family, marked: readonly MarkedRoutes[]): string
       `set tag ${LEASE_TAG}`,
     ]);
   return [
-    ...own.flatMap(({ name, vips, med, communities }, index) => [
+    ...own.flatMap(({ name, vips, rank, communities }, index) => [
       ...renderPrefixList(`lvs-${name}`, vips, family),
-      ...renderEntry(index, med, [
+      ...renderEntry(index, rank.med, [
         `match ${IP[family]} address prefix-list lvs-${name}`,
         ...setCommunities(communities),
       ]),
     ]),
-    ...renderEntry(own.length, MED.active, []),
+    ...renderEntry(own.length, RANKS.active.lease.med, []),
   ];
 }
 
@@ -83,7 +104,7 @@ export function renderFrrRouter({ cluster, routerId, asn, families, vips, sessio
     ...renderBgp(
       { asn: sessions[0]?.peer.asn ?? null, routerId, families, neighbours },
       () => [],
-      (family) => [getAccepted(family), 'lvs-none'],
+      ({ address }) => [getAccepted(getFamily(address)), 'lvs-none'],
     ),
   ].join('\n');
 }
@@ -127,11 +148,11 @@ interface Speaker {
 function renderBgp(
   { asn, routerId, families, neighbours }: Speaker,
   listSources: (family: Family) => readonly string[],
-  getPolicies: (family: Family) => readonly [inbound: string, outbound: string],
+  getPolicies: (neighbour: Neighbour) => readonly [inbound: string, outbound: string],
 ): string[] {
   const renderFamily = (family: Family): string[] => {
-    const [inbound, outbound] = getPolicies(family);
-    const lines = neighbours.flatMap(({ address }) => {
+    const lines = neighbours.flatMap((neighbour) => {
+      const [{ address }, [inbound, outbound]] = [neighbour, getPolicies(neighbour)];
       if (getFamily(address) !== family) return family === 4 ? [`no neighbor ${address} activate`] : [];
       return ['activate', `route-map ${inbound} in`, `route-map ${outbound} out`].map(
         (own) => `neighbor ${address} ${own}`,
@@ -150,7 +171,8 @@ function renderBgp(
   ]);
 }
 
-function renderNeighbour({ address, asn, source, peer: { name, holdTimeMs, bfd, password } }: Neighbour): string[] {
+function renderNeighbour({ address, asn, source, peer }: Neighbour): string[] {
+  const { name, holdTimeMs, bfd, password, ttlSecurity } = peer;
   return [
     `remote-as ${asn}`,
     `update-source ${source}`,
@@ -159,5 +181,6 @@ function renderNeighbour({ address, asn, source, peer: { name, holdTimeMs, bfd, 
     'graceful-restart-disable',
     ...(bfd === null ? [] : ['bfd', `bfd profile lvs-${name}`]),
     ...(password === null ? [] : [`password ${password.value}`]),
+    ...(ttlSecurity ? ['ttl-security hops 1'] : []),
   ].map((line) => `neighbor ${address} ${line}`);
 }

@@ -1,11 +1,13 @@
 /** Selects from the configuration what the routing daemon of one director, or of one router, must know. */
+
 import { type Address, type Family, getFamily } from '../../../model/address.ts';
 import {
   type BgpSession,
   chooseRouterId,
   listAnnouncementsOf,
   listBgpSessions,
-  MED,
+  RANKS,
+  type RouteRank,
 } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import type { BgpPeerConfig } from '../../../model/config/schema/bgp.ts';
@@ -18,7 +20,7 @@ export interface DirectorRouting {
   readonly families: readonly Family[];
   readonly sessions: readonly BgpSession[];
   /**
-   * The announcements whose routes need another MED, or communities. All other leases are exported without a list, so
+   * The announcements whose routes need another rank, or communities. All other leases are exported without a list, so
    * that a new VIP needs no new lines.
    */
   readonly marked: readonly MarkedRoutes[];
@@ -27,7 +29,7 @@ export interface DirectorRouting {
 export interface MarkedRoutes {
   readonly name: string;
   readonly vips: readonly Address[];
-  readonly med: number;
+  readonly rank: RouteRank;
   readonly communities: readonly string[];
 }
 
@@ -46,9 +48,9 @@ export function selectDirectorRouting(config: Config, { name: director, dips }: 
   const sessions = listBgpSessions(config, director);
   const marked = announcements
     .map(({ name, vips, standby, communities }) => {
-      return { name, vips, communities, med: standby.includes(director) ? MED.standby : MED.active };
+      return { name, vips, communities, rank: (standby.includes(director) ? RANKS.standby : RANKS.active).lease };
     })
-    .filter(({ med, communities }) => med !== MED.active || communities.length > 0);
+    .filter(({ rank, communities }) => rank !== RANKS.active.lease || communities.length > 0);
   const addresses = [...announcements.flatMap(({ vips }) => vips), ...sessions.map(({ peer }) => peer.address)];
   const [{ cluster }, asn] = [config, config.bgp?.asn ?? null];
   return {

@@ -247,6 +247,8 @@ export interface DesiredDirector {
     readonly routers: readonly Address[];
     /** Absent with an external routing daemon. */
     readonly birdConfig?: { readonly secret: string };
+    /** The sysctl of the source ports, and the lowest one that BFD may use. Absent if no session has BFD. */
+    readonly bfdPorts?: { readonly key: string; readonly first: number };
   };
   /** Limits of the topology's layout that a plan tells the operator about. */
   readonly notes?: readonly string[];

@@ -1,6 +1,7 @@
 /** Computes the desired state of a director: kernel modules, sysctls, inbound traffic and agent configuration. */
+
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
-import { LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
+import { BFD_PORT_RANGE, LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
@@ -106,8 +107,15 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
 function buildBgpSettings(config: Config, director: DirectorConfig): Pick<DesiredDirector, 'bgp'> {
   if (config.bgp === undefined) return {};
   const routers = listBgpSessions(config, director.name).map(({ peer }) => peer.address);
-  const managed = config.bgp.daemon === 'bird' && { birdConfig: { secret: renderBirdConfig(config, director) } };
+  const managed = config.bgp.daemon === 'bird' && {
+    birdConfig: { secret: renderBirdConfig(config, director) },
+    ...(hasBfd(config, director) && { bfdPorts: BFD_PORT_RANGE }),
+  };
   return { bgp: { vips: listAnnouncedVips(config), leaseInterface: LEASE_INTERFACE, routers, ...managed } };
+}
+
+function hasBfd(config: Config, { name }: DirectorConfig): boolean {
+  return listBgpSessions(config, name).some(({ peer }) => peer.bfd !== null);
 }
 
 function formatListeners({ mark, listen }: ServiceConfig): string[] {
@@ -186,6 +194,7 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...(config.services.length === 0 ? {} : listIpvsSysctls(config)),
     ...(config.services.length > 0 && keepsConntrackEntries(config) && { 'net.ipv4.vs.conntrack': '1' }),
+    ...(hasBfd(config, director) && { [BFD_PORT_RANGE.key]: `${BFD_PORT_RANGE.first} ${BFD_PORT_RANGE.last}` }),
   };
 }
 

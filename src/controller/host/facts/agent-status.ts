@@ -6,6 +6,7 @@ import { parseAgentState } from '../../../model/status/parse-state.ts';
 import { type RunningInstance, stateWithInstances } from '../../../model/status/running-instances.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { parseRawHttpResponse } from './http-response.ts';
+import { keyFileFact } from './peer-sync-key.ts';
 
 export interface AgentFacts {
   /** The state that the agent reports, or null if the agent does not respond or its response is unusable. */
@@ -44,6 +45,8 @@ export interface AgentFacts {
    * director has no key.
    */
   readonly exchangeKey: string | null;
+  /** Absent unless the key comes from `lvsctl replace-key`. */
+  readonly keyReplacements?: number;
 }
 
 export interface AgentQuery {
@@ -92,7 +95,7 @@ done
 for f in '${root}'/incoming*; do [ ! -e "$f" ] || echo "leftover $f"; done
 [ ! -r '${root}/current/version' ] || { read -r v <'${root}/current/version' && echo "version $v"; }
 [ ! -x '${command}' ] || echo command
-[ ! -r '${exchangeKey}' ] || { read -r v <'${exchangeKey}' && echo "key $v"; }
+${keyFileFact.script(exchangeKey)}
 if [ -S '${socket}' ] && [ -x '${root}/current/stdio' ]; then
   v=$({ wc -c <'${config}'; } 2>/dev/null) || v=0
   v=$((${min} + v / ${BYTES_PER_SECOND}))
@@ -105,7 +108,8 @@ fi
 :`,
   parse(printed) {
     const cut = printed.indexOf('answer\n');
-    const lines = splitNonEmptyLines(cut < 0 ? printed : printed.slice(0, cut));
+    const head = cut < 0 ? printed : printed.slice(0, cut);
+    const [lines, key] = [splitNonEmptyLines(head), keyFileFact.parse(head)];
     const releases = lines.flatMap((line) => {
       const [, name, node, parts] = /^release ([0-9a-f]+) ?([0-9a-f]*) ?([0-9a-f]*)$/.exec(line) ?? [];
       return name === undefined ? [] : [{ name, node: node ?? '', parts: parts ?? '' }];
@@ -121,7 +125,8 @@ fi
       vrrpParts: Object.fromEntries(releases.flatMap(({ name, parts }) => (parts ? [[name, parts]] : []))),
       leftovers: lines.flatMap((line) => /^leftover (\/\S+)$/.exec(line)?.[1] ?? []),
       command: lines.includes('command'),
-      exchangeKey: lines.flatMap((line) => /^key ([0-9a-f]{32})$/.exec(line)?.[1] ?? [])[0] ?? null,
+      exchangeKey: key?.id ?? null,
+      ...(key?.replacements ? { keyReplacements: key.replacements } : {}),
     };
   },
 };

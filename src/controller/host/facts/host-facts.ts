@@ -8,6 +8,7 @@ import { parseShareRecords, type RecordedShare, recordedSysctlsFact } from './cl
 import { type CommandRequirements, missingRequirementsFact } from './command-requirements.ts';
 import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
+import { type ExecutionFacts, executionFact } from './execution-policy.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
 import { type FirewallFacts, firewallFact } from './firewall.ts';
 import { type FirewallSupport, firewallSupportFact } from './firewall-support.ts';
@@ -89,6 +90,8 @@ export interface HostFacts {
   readonly agent: AgentFacts | null;
   /** Absent unless the host is a director that announces VIPs, or has done so. */
   readonly routingDaemon?: RoutingDaemonFacts;
+  /** Absent unless the host is a director. */
+  readonly execution?: ExecutionFacts;
   /** The host's current time. It is read only on directors. */
   readonly clock: ClockFact;
   /** The host's total memory. It is read only on directors. */
@@ -162,6 +165,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
       ? [
           step(conflictsFact, { interfaces: query.interfaces, socket: agent.socket }),
           step(routingDaemonFact, query.routingDaemon),
+          step(executionFact, agent),
           step(agentFact, agent),
           step(clockFact, null),
         ]
@@ -214,6 +218,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     rivals: printed.has(conflictsFact.name) ? read(conflictsFact) : null,
     agent: printed.has(agentFact.name) ? read(agentFact) : null,
     ...(routingDaemon && { routingDaemon }),
+    ...(printed.has(executionFact.name) && { execution: read(executionFact) }),
     clock: read(clockFact),
     ...parseMemory(texts[MEMINFO]),
     isLocked: texts[LOCK_SHELL_FILE] !== undefined,

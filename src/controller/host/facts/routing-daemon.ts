@@ -19,6 +19,8 @@ export interface RoutingDaemonFacts {
   readonly running: readonly string[];
   readonly startsFrrAtBoot: boolean;
   readonly isBgpPortOpen: boolean;
+  /** The UDP ports from which BIRD sends BFD packets. Absent in facts that a release before 0.26.0 stored. */
+  readonly bfdPorts?: readonly number[];
 }
 
 export interface RoutingDaemonQuery {
@@ -29,6 +31,9 @@ export interface RoutingDaemonQuery {
   /** The suffixes of lvsctl's files beside BIRD's configuration. */
   readonly suffixes: { readonly unit: string; readonly reload: string };
 }
+
+/** Single hop (RFC 5881) and multihop (RFC 5883). */
+const BFD_LISTENING_PORTS = [3784, 4784];
 
 const ROUTING_STATEMENT =
   '^[^#]*\\b(protocol[[:space:]]+(bgp|ospf|rip|babel|bfd|radv|rpki|pipe|mrt)\\b|(template|include|route)[[:space:]])';
@@ -56,6 +61,7 @@ if ${isWanted} || [ -n "$k" ] || [ -e $f${suffixes.unit} ]; then
     [ ! -L "$v" ] || ! grep -qsE '^(bgpd|bfdd)=yes' /etc/frr/daemons || echo frr
   done
   ! grep -qsE ':00B3 [0:]+ 0A' /proc/net/tcp /proc/net/tcp6 || echo listening
+  ! ss -Hunap 2>/dev/null | grep -F '(("bird",' | while read -r k k k v k; do echo "udp \${v##*:}"; done
 fi
 :`,
   parse(printed) {
@@ -75,6 +81,9 @@ fi
       running: listValues('running'),
       startsFrrAtBoot: lines.includes('frr'),
       isBgpPortOpen: lines.includes('listening'),
+      bfdPorts: listValues('udp')
+        .map(Number)
+        .filter((port) => !BFD_LISTENING_PORTS.includes(port)),
     };
   },
 };

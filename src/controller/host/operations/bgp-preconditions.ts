@@ -1,9 +1,12 @@
 /** Checks that a director can announce its VIPs. Each message gives the cause and the fix. */
+
 import { isInNetwork } from '../../../model/address.ts';
 import { BIRD_UNIT } from '../desired/bird-config.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
+import type { SystemFacts } from '../facts/os-and-architecture.ts';
 import type { RoutingDaemonFacts } from '../facts/routing-daemon.ts';
+import { listBfdPortWarnings } from './bfd-port.ts';
 import { formatBirdInstallation } from './install-commands.ts';
 
 export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): string[] {
@@ -16,9 +19,7 @@ export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): st
     ];
   const routed = director.bgp.routers.filter((router) => facts.network.ways[router]?.via !== null);
   return [
-    ...(bird.version === null || /^v?1\./.test(bird.version)
-      ? [`BIRD 2 is required to announce VIPs, but ${describeVersion(bird)}. ${formatBirdInstallation(facts.system)}`]
-      : []),
+    ...findVersionProblems(bird, director.bgp.bfdPorts !== undefined, facts.system),
     ...routed.map(
       (router) =>
         `the BGP peer ${router} is not in a network of this director. Correct its \`address\`, or limit the peer with \`directors\`. Multihop sessions need \`daemon: external\`.`,
@@ -26,8 +27,14 @@ export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): st
   ];
 }
 
-function describeVersion({ version }: RoutingDaemonFacts): string {
-  return version === null ? 'it is not installed' : `this host has BIRD ${version}`;
+function findVersionProblems({ version }: RoutingDaemonFacts, hasBfd: boolean, system: SystemFacts): string[] {
+  const found = version === null ? 'it is not installed' : `this host has BIRD ${version}`;
+  if (version === null || /^v?1\./.test(version))
+    return [`BIRD 2 is required to announce VIPs, but ${found}. ${formatBirdInstallation(system)}`];
+  if (!hasBfd || !/^v?2\.0\.[0-7](?!\d)/.test(version)) return [];
+  return [
+    `BFD requires BIRD 2.0.8 or later, but ${found}. Set \`bfd: false\` for each router under \`bgp.peers\`, or upgrade to a system with a newer BIRD, such as Debian 12. Without BFD, a router notices a crash only after \`hold_time\`.`,
+  ];
 }
 
 function findRival(bird: RoutingDaemonFacts, isUnitActive: boolean): string | undefined {
@@ -42,7 +49,8 @@ function findRival(bird: RoutingDaemonFacts, isUnitActive: boolean): string | un
   return bird.isBgpPortOpen && !isOwnPort ? 'another program listens on the BGP port 179' : undefined;
 }
 
-export function listBgpWarnings({ director }: DesiredHost, { routingDaemon, network }: HostFacts): string[] {
+export function listBgpWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+  const [{ director }, { routingDaemon, network }] = [desired, facts];
   if (director?.bgp === undefined) return [];
   const { vips, birdConfig } = director.bgp;
   const own = network.addresses.filter(({ address }) => director.interfaces.some((dip) => dip.address === address));
@@ -53,6 +61,7 @@ export function listBgpWarnings({ director }: DesiredHost, { routingDaemon, netw
       (vip) =>
         `the announced VIP ${vip} is in a network of this director. Clients in that network do not use the router, and no director answers ARP or neighbour discovery for it. Choose a VIP outside that network.`,
     ),
+    ...listBfdPortWarnings(desired, facts),
     ...(birdConfig === undefined && !hasDaemon
       ? [
           `no BGP daemon runs, so no router may learn the VIPs. Start a routing daemon that exports the addresses of the interface ${director.bgp.leaseInterface} (see \`lvsctl export bird\` and \`lvsctl export frr\`), or set \`daemon: bird\`.`,

@@ -13,6 +13,7 @@ import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { agentReleaseOperation } from './agent-release.ts';
 import { agentOperation } from './agent-service.ts';
+import { renewBfdPort } from './bfd-port.ts';
 import { configureBird, restoreBird } from './bird-service.ts';
 import { addOtherShares } from './cluster-shares.ts';
 import { scriptUserOperation } from './create-script-user.ts';
@@ -65,6 +66,7 @@ const OPERATIONS: readonly Operation[] = [
   peerSyncKeyOperation,
   startUnconfinedService,
   configureBird,
+  renewBfdPort,
   agentOperation,
   restoreBird,
   removeUnconfinedService,

@@ -59,7 +59,19 @@ export function listInstallCommands(
 export function formatBirdInstallation(system: SystemFacts): string {
   const own = findDistribution(system);
   if (own === undefined) return 'Install the package of BIRD 2 (Debian: bird2).';
-  return `Install the package:\n    ${own.install} ${own.ids.includes('debian') ? 'bird2' : 'bird'}`;
+  const command = `${own.install} ${own.ids.includes('debian') ? 'bird2' : 'bird'}`;
+  const epel = findEpelPackage(system);
+  return epel === undefined
+    ? `Install the package:\n    ${command}`
+    : `Install it from EPEL:\n    ${own.install} ${epel} && ${command}`;
+}
+
+/** Only the rebuilds of RHEL have EPEL's repository as a package of their own. Fedora has BIRD itself. */
+function findEpelPackage({ distribution }: SystemFacts): string | undefined {
+  const [id = ''] = distribution;
+  if (['rocky', 'almalinux', 'centos'].includes(id)) return 'epel-release';
+  if (id !== 'ol' && !distribution.includes('rhel')) return undefined;
+  return '"https://dl.fedoraproject.org/pub/epel/epel-release-latest-$(rpm -E %rhel).noarch.rpm"';
 }
 
 function findDistribution({ distribution }: SystemFacts): Distribution | undefined {

@@ -1,5 +1,7 @@
 /** Suggests the command that installs a missing kernel module on each distribution. */
+
 import type { SystemFacts } from '../facts/os-and-architecture.ts';
+import { isKernelBefore } from './kernel-version.ts';
 
 type KernelFacts = Pick<SystemFacts, 'distribution' | 'kernel'>;
 
@@ -23,6 +25,9 @@ const MODULE_PACKAGES: readonly ModulePackage[] = [
     distribution: 'ubuntu',
     command: (kernel) => {
       const flavour = kernel.replace(/^[\d.]+-\d+-/, '');
+      // Most of these kernels have no extra package. The pattern finds it where it still exists.
+      if (flavour === 'raspi' || !isKernelBefore({ kernel }, [6, 15]))
+        return `apt-get install --reinstall '^linux-modules(-extra)?-${kernel}$'`;
       const later = flavour === 'generic' ? 'linux-image-extra-virtual' : `linux-modules-extra-${flavour}`;
       return `apt-get install linux-modules-extra-${kernel}   # and for later kernels: ${later}`;
     },
@@ -49,8 +54,34 @@ export function findModuleCommand({ distribution, kernel }: KernelFacts): string
   return kernel === '' ? undefined : source?.command(kernel);
 }
 
+/** Red Hat's own kernels. Those of ELRepo and Oracle's UEK have more modules. */
+const RHEL_9_OR_LATER = /\.el(9|1\d)(?!\d|.*(elrepo|uek))/;
+
+/** The modules that some kernels do not build, so that no package helps, each with a way to do without it. */
+const OPTIONAL_MODULES: Readonly<Record<string, { readonly missingIn: RegExp; readonly instead: string }>> = {
+  ip_vs_twos: {
+    missingIn: /^/,
+    instead: 'choose another scheduler, or use a kernel that has it (Linux 5.12 or later)',
+  },
+  fou: {
+    missingIn: RHEL_9_OR_LATER,
+    instead: 'this kernel cannot receive GUE, so use `tunnel: { type: ipip }` or `gre`',
+  },
+  xt_u32: {
+    missingIn: RHEL_9_OR_LATER,
+    instead: 'no package has xt_u32 for this kernel, so use no address both for NAT and for DR or TUN',
+  },
+};
+
+/** Returns what to do instead, if no package has one of the modules. */
+export function findModuleAlternative(modules: readonly string[], { kernel }: KernelFacts): string | undefined {
+  return modules.map((name) => OPTIONAL_MODULES[name]).find((own) => own?.missingIn.test(kernel))?.instead;
+}
+
 /** Returns advice to append to an error message, such as `install it: dnf install …`. */
-export function suggestModulePackage(system: KernelFacts): string {
+export function suggestModuleFix(modules: readonly string[], system: KernelFacts): string {
   const command = findModuleCommand(system);
-  return command === undefined ? "install the kernel's extra modules or a different kernel" : `install it: ${command}`;
+  const install =
+    command === undefined ? "install the kernel's extra modules or a different kernel" : `install it: ${command}`;
+  return findModuleAlternative(modules, system) ?? install;
 }

@@ -7,11 +7,12 @@ import type { HostFacts } from '../facts/host-facts.ts';
 import type { HostAddress } from '../facts/network.ts';
 import { findBgpProblems } from './bgp-preconditions.ts';
 import { findCommandProblems } from './command-preconditions.ts';
+import { findExecutionProblems } from './execution-preconditions.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { listFirewallProblems } from './firewall/messages.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
-import { suggestModulePackage } from './kernel-module-packages.ts';
+import { suggestModuleFix } from './kernel-module-packages.ts';
 import { isKernelBefore } from './kernel-version.ts';
 import { findShareConflicts } from './share-conflicts.ts';
 import { checkDirectorSize } from './size-preconditions.ts';
@@ -35,7 +36,8 @@ export function checkPreconditions(
       : []),
     ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
-      .map(({ name }) => describeMissingModule(name, facts)),
+      .map(({ name }) => `kernel module ${name} is missing; ${suggestModuleFix([name], facts.system)}.`),
+    ...(desired.director ? findExecutionProblems(facts.execution) : []),
     ...findBgpProblems(desired, facts),
     ...findShareConflicts(desired, facts),
     ...findIpv6Problems(desired, facts),
@@ -129,11 +131,6 @@ function checkSystemd({ system }: HostFacts): string[] {
     : [
         'systemd is not running on this host. lvsctl needs it to restore VIPs, routes and firewall rules after a reboot.',
       ];
-}
-
-function describeMissingModule(name: string, { system }: HostFacts): string {
-  const twos = name === 'ip_vs_twos' && 'choose another scheduler, or use a kernel that has it (Linux 5.12 or later)';
-  return `kernel module ${name} is missing; ${twos || suggestModulePackage(system)}.`;
 }
 
 function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): string[] {

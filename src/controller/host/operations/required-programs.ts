@@ -5,7 +5,7 @@ import type { Program } from '../facts/os-and-architecture.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { findMissingSupport } from './firewall/direct-rule-support.ts';
 import { listInstallCommands, listPackages } from './install-commands.ts';
-import { suggestModulePackage } from './kernel-module-packages.ts';
+import { suggestModuleFix } from './kernel-module-packages.ts';
 
 const DIRECT_RULE_PURPOSE = 'let firewalld exempt balanced connections from connection tracking';
 
@@ -19,7 +19,7 @@ export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: s
     ...listNeeds(desired, facts, release).filter(([program]) => system.missingPrograms.includes(program)),
     ...programs.map((program): Need => [program, DIRECT_RULE_PURPOSE]),
   ];
-  const moduleProblem = `kernel modules are missing: ${modules.join(', ')} (to ${DIRECT_RULE_PURPOSE}); ${suggestModulePackage(system)}.`;
+  const moduleProblem = `kernel modules are missing: ${modules.join(', ')} (to ${DIRECT_RULE_PURPOSE}); ${suggestModuleFix(modules, system)}.`;
   return [
     ...(missing.length > 0 ? [describeMissing(missing, facts)] : []),
     ...(modules.length > 0 ? [moduleProblem] : []),

@@ -22,6 +22,7 @@ const REASONS: readonly (readonly [key: string, value: string | null, reason: st
     'replies to checks with via: vip come from the VIP, so * must accept packets with a local source address',
   ],
   ['net.ipv4.tcp_mtu_probing', '1', 'NAT replies must find the MTU of a narrow path without ICMP'],
+  ['net.ipv4.ip_local_port_range', '49152 60999', 'some routers drop BFD packets from lower ports'],
   ['net.ipv4.ping_group_range', '0 2147483647', 'commands in the sandbox must be able to run ping'],
   ['net.ipv6.conf.*.accept_ra', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],
   ['net.ipv6.conf.*.autoconf', '0', 'the kernel must not derive IPv6 addresses from the virtual MAC'],

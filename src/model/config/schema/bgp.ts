@@ -73,6 +73,13 @@ export const peer = record('a BGP peer', {
     'password',
     { schema: unchecked() },
   ),
+  ttl_security: defaulted(
+    flag,
+    'false',
+    'Whether the session sends with the TTL 255 and accepts no lower one (GTSM, RFC 5082). The router must have the same setting.',
+    'A session does not come up if only one end has it.',
+    'true',
+  ).storedIfSet('ttlSecurity'),
   interface: optional(
     interfaceName,
     "the first interface with a `dip` of the router's address family",
@@ -131,7 +138,7 @@ export const announcement = record('an announcement', {
   standby: defaulted(
     list(name),
     '[]',
-    'The directors that announce with a worse MED. They get traffic only when no other director announces, and need not be in `directors`.',
+    'The directors that announce with a worse MED and a longer AS path. They get traffic only when no other director announces, and need not be in `directors`.',
     'By default all directors share the traffic.',
     '[lb2]',
   ).storedAs('standby'),
@@ -152,7 +159,7 @@ export const announcement = record('an announcement', {
   last_resort: optional(
     flag,
     'true with `daemon: bird`',
-    'Whether a director whose lease has expired keeps a route with a worse MED, so that the VIPs work when all agents have stopped.',
+    'Whether a director whose lease has expired keeps a route with the worst preference, so that the VIPs work when all agents have stopped.',
     'false',
   ),
   on_quorum_loss: defaulted(

@@ -2,12 +2,14 @@
  * Tells an operator how to allow traffic with the program that manages the host's firewall. The result survives a
  * reboot, only adds rules, and makes a rule permanent only after it has loaded.
  */
+
 import { quote } from '../../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../../transport/shell/render-command.ts';
 import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { listInstallCommands } from '../install-commands.ts';
+import { findModuleAlternative } from '../kernel-module-packages.ts';
 import { removeDuplicates } from './accept-rules.ts';
 import type { Assessment } from './assess-traffic.ts';
 import { findMissingSupport } from './direct-rule-support.ts';
@@ -68,17 +70,23 @@ function adviseUfw(program: string, chain: string, rules: readonly string[]): Ad
 }
 
 function adviseFirewalld(filter: PacketFilter, assessments: readonly Assessment[], facts: HostFacts): Advice {
-  const rules = removeDuplicates(
+  const wanted = removeDuplicates(
     assessments.flatMap(({ traffic }): FirewallAcceptRule[] => {
       const candidates = listFirewalldRules(filter, traffic, facts);
       const needed = candidates.filter(({ isNeeded }) => isNeeded);
       return (needed.length > 0 ? needed : candidates).map(({ rule }) => rule);
     }),
   );
+  const findAlternative = (rule: FirewallAcceptRule): string | undefined =>
+    findModuleAlternative(findMissingSupport([rule], facts).modules, facts.system);
+  const rules = wanted.filter((rule) => findAlternative(rule) === undefined);
+  const instead = wanted.map(findAlternative).find((text) => text !== undefined);
+  if (instead !== undefined && rules.length === 0) return { text: `However, ${instead}.`, commands: [] };
   const hasPolicy = hasFirewalldPolicy(facts.firewall.filters);
   const { programs, modules } = findMissingSupport(rules, facts);
   const missing = [...programs, ...modules.map((name) => `the kernel module ${name}`)];
   const notes = [
+    ...(instead === undefined ? [] : [`They leave out a rule for ICMP errors: ${instead}`]),
     ...(missing.length > 0 ? [`They need ${missing.join(', ')}`] : []),
     ...(needsReload(rules, hasPolicy) ? ['The reload discards rules that are not permanent'] : []),
   ];

@@ -42,7 +42,7 @@ function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts
     );
     if (!blocked.every(isTolerable)) return [];
     const fix = opens
-      ? 'Install what the rules need, and apply again.'
+      ? 'Provide what the rules need, and apply again.'
       : 'Set `firewall: manage` to let lvsctl add the rules.';
     const byEffect = Map.groupBy(blocked, ({ traffic }) =>
       traffic.isResync ? IDLE_CONNECTIONS_LOST : LARGE_ANSWERS_HANG,
@@ -64,7 +64,7 @@ function listLostIcmpWarnings(desired: DesiredHost, facts: HostFacts): string[] 
   const lost = listFirewalldTraffic(desired, facts, isLost).filter(({ traffic }) => traffic.icmpError);
   const filter = facts.firewall.filters.find(isFirewalld);
   if (lost.length === 0 || filter === undefined) return [];
-  const problem = `after the apply, firewalld will block ${describeAll(lost)}, ${LARGE_ANSWERS_HANG}. Install what the rules need, and apply again.`;
+  const problem = `after the apply, firewalld will block ${describeAll(lost)}, ${LARGE_ANSWERS_HANG}. Provide what the rules need, and apply again.`;
   return [withAdvice(problem, adviseAllowing(filter, lost, facts))];
 }
 
