@@ -22,7 +22,7 @@ const ENDLESS = ['status --watch', 'events --follow'];
 /** These take the cluster lock, so they run one at a time. The last ones change lb2. */
 const LOCKED = [
   'failover', 'withdraw lb1', 'withdraw lb2', 'announce lb2', 'maintain web1 --run true', 'play PLAYBOOK',
-  'migrate lb2 --back --yes', 'apply --yes', 'rollback 1 --yes', 'destroy --yes',
+  'replace-key', 'migrate lb2 --back --yes', 'apply --yes', 'rollback 1 --yes', 'destroy --yes',
 ]; // biome-ignore format: a table
 /** The hosts have no IPVS, so these commands get a topology with a service that is not applied. */
 const NEEDS_SERVICE = /^(drain|undrain|weight|maintain|withdraw|announce)/;
