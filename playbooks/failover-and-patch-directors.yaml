@@ -5,10 +5,11 @@
 #   lvsctl play playbooks/failover-and-patch-directors.yaml -t topology.yaml [-e reboot=always]
 #
 # update    a command to run instead of the upgrade of all packages
-# reboot    when to reboot: needed, always or never (default: needed)
+# reboot    when to reboot: needed, always or never (default: needed); no and false also mean never
 #           A reboot is needed if a newer kernel is installed than runs, or if the package manager asks for one.
 # needs_reboot
 #           a command that replaces this test, and exits with 0 if a reboot is needed
+#           Without it, the playbook fails if a host does not boot its newest kernel.
 # timeout   seconds to wait until a director is ready again (default: 600)
 ---
 - name: Update directors one at a time
@@ -24,7 +25,10 @@
     timeout: 600
   tasks:
     - name: check the variables
-      assert: { that: "reboot in ['needed', 'always', 'never']", fail_msg: "reboot must be needed, always or never", quiet: true }
+      assert:
+        that: reboot in ['needed', 'always'] or not reboot or reboot | lower in ['never', 'no', 'n', 'false', 'off', 'none', '0']
+        fail_msg: reboot must be needed, always or never
+        quiet: true
     - name: wait until the directors are healthy
       wait_healthy: { timeout: 60 }
     - name: fail over to another director

@@ -20,6 +20,8 @@
       newest=$(printf '%s\n' "${running%%[a-z]*}" "${release%%[a-z]*}" | sort -V | tail -n 1)
       case $release in [1-9]*) [ "$newest" = "${running%%[a-z]*}" ] || { echo "$release"; continue; } ;; esac
       # An update can also replace a kernel without changing its version. Alpine and Arch have no version in the name.
+      # After a reboot, a later time says only that the clock was set back, or that the file was relabelled.
+      [ -z "$LVS_REBOOTED" ] || continue
       case $release in "${running%%[a-z]*}"* | [a-z]*) [ "$(stat -c %Z "$image")" -le "$booted" ] || echo "$release" ;; esac
     done | sort -V | tail -n 1
   register: newer_kernel
@@ -41,15 +43,25 @@
 - name: reboot
   reboot: { reboot_timeout: "{{ timeout }}" }
   when: reboot == 'always' or (reboot == 'needed' and (wish.rc == 0 or (needs_reboot is none and newer_kernel.stdout != '')))
+  register: restart
 
-- name: look for a newer kernel again
-  shell: *find_newer_kernel
-  register: newer_kernel
-  changed_when: false
-  check_mode: false
-- name: report a kernel that does not run
-  debug:
-    msg: >-
-      WARNING: the kernel {{ newer_kernel.stdout }} is installed, but an older one runs. Reboot the host.
-      If it has just rebooted, check which kernel its boot loader selects.
-  when: newer_kernel.stdout != '' and not ansible_check_mode
+- when: not ansible_check_mode
+  block:
+    - name: look for a newer kernel again
+      shell: *find_newer_kernel
+      environment: { LVS_REBOOTED: "{{ 'yes' if restart is changed else '' }}" }
+      register: newer_kernel
+      changed_when: false
+    - name: check that the newest kernel has booted
+      assert:
+        that: newer_kernel.stdout == ''
+        quiet: true
+        fail_msg: >-
+          the kernel {{ newer_kernel.stdout }} is installed, but the host has booted an older one.
+          Select the new kernel in the boot loader, and run the playbook again.
+          To keep the older kernel, add: -e 'needs_reboot="test -e /run/reboot-required"'
+      when: restart is changed and needs_reboot is none
+    - name: report a kernel that does not run
+      debug:
+        msg: "WARNING: the kernel {{ newer_kernel.stdout }} is installed, but an older one runs until the host boots the new one."
+      when: newer_kernel.stdout != ''

@@ -1,6 +1,6 @@
 /** Runs the two patch playbooks with their defaults, against an apt repository on each host. */
 import { resolve } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess, runOnAll } from './layout-commands.ts';
@@ -8,7 +8,10 @@ import { requireSuccess, runOnAll } from './layout-commands.ts';
 const MACHINES = ['lb1', 'lb2', 'web1', 'web2'] as const;
 const lab = labForTests({ fresh: true, machines: MACHINES });
 
-/** As with Debian's kernel, the upgrade of the meta package needs a package with a new name. */
+/**
+ * As with Debian's kernel, the upgrade of the meta package needs a package with a new name. The lab always boots the same
+ * kernel, so the new file has the version of that one.
+ */
 const CREATE_REPOSITORY = `set -e
 mkdir -p /srv/repository /srv/image/boot && cd /srv/repository
 build() {
@@ -17,7 +20,7 @@ build() {
   dpkg-deb -b ../$1 $1.deb >/dev/null
   { cat ../$1/DEBIAN/control; echo "Filename: ./$1.deb"; echo "Size: $(wc -c <$1.deb)"; echo "SHA256: $(sha256sum <$1.deb | cut -c -64)"; echo; } >>Packages
 }
-touch /srv/image/boot/vmlinuz-99.0.0-1-lab
+touch /srv/image/boot/vmlinuz-$(uname -r)
 build image lab-kernel-99 1
 build old lab-kernel 1
 build new lab-kernel 2 'Depends: lab-kernel-99\\n'
@@ -35,41 +38,49 @@ beforeAll(async () => {
   await apply(lab(), 'dr');
 }, 600_000);
 
-it.each([
+describe.each([
   ['rolling-maintenance', 'web1'],
   ['failover-and-patch-directors', 'lb2'],
-] as const)(
-  '%s.yaml fails while the repository is down, and then installs a new kernel and reboots',
-  async (name, host) => {
-    const path = resolve(import.meta.dirname, `../../playbooks/${name}.yaml`);
-    const play = (...args: string[]) =>
-      lvsctl(lab(), ['play', path, '-t', topologyPath('dr'), '--limit', host, ...args]);
+] as const)('%s.yaml', { timeout: 600_000 }, (name, host) => {
+  const path = resolve(import.meta.dirname, `../../playbooks/${name}.yaml`);
+  const play = (...args) => lvsctl(lab(), ['play', path, '-t', topologyPath('dr'), '--limit', host, ...args]);
+
+  async function expectFailure(message, ...args) {
+    const { exitCode, stdout, stderr } = await play(...args);
+    expect([exitCode, stdout + stderr]).toEqual([3, expect.stringContaining(message)]);
+    return stdout + stderr;
+  }
+
+  it('fails and changes nothing while the repository is down', async () => {
     const [boot] = await readHost(host);
-    const mistyped = await play('-e', 'reboot=yes');
-    expect([mistyped.exitCode, mistyped.stdout + mistyped.stderr]).toEqual([
-      3,
-      expect.stringContaining('needed, always or never'),
-    ]);
-
-    const failed = await play();
-    expect([failed.exitCode, failed.stdout + failed.stderr]).toEqual([
-      3,
-      expect.stringContaining('cannot update the package lists'),
-    ]);
+    await expectFailure('needed, always or never', '-e', 'reboot=yes');
+    await expectFailure('cannot update the package lists');
     expect(await readHost(host)).toEqual([boot, 'lab-kernel 1']);
+  });
 
+  it('installs a new kernel, and reboots once', async () => {
+    const [boot] = await readHost(host);
     await sh(lab(), host, SERVE);
-    // The lab boots its own kernel, like a boot loader that is set to an old one.
-    const printed = requireSuccess(await play());
-    console.log(printed);
-    expect(printed).toContain('the kernel 99.0.0-1-lab is installed, but an older one runs');
+    expect(requireSuccess(await play())).not.toContain('WARNING');
     const [nextBoot, packages] = await readHost(host);
     expect([nextBoot === boot, packages]).toEqual([false, 'lab-kernel 2 lab-kernel-99 1']);
-
-    requireSuccess(await play('-e', '{"update": "touch /updated", "needs_reboot": "false"}'));
-    await sh(lab(), host, `rm /updated /boot/vmlinuz-99*; ${SERVE}`);
-    expect(requireSuccess(await play())).not.toContain('WARNING');
+    await sh(lab(), host, SERVE);
+    requireSuccess(await play());
     expect((await readHost(host))[0]).toBe(nextBoot);
-  },
-  900_000,
-);
+  });
+
+  it('warns of a new kernel if it may not reboot', async () => {
+    const [boot] = await readHost(host);
+    const printed = requireSuccess(await play('-e', 'update="touch /boot/vmlinuz-99.0.0-1-lab" reboot=no'));
+    expect(printed).toContain('WARNING: the kernel 99.0.0-1-lab is installed, but an older one runs');
+    expect((await readHost(host))[0]).toBe(boot);
+  });
+
+  it('fails if the host boots the old kernel, and keeps that kernel with the printed option', async () => {
+    const printed = await expectFailure('the kernel 99.0.0-1-lab is installed, but the host has booted an older one');
+    const [boot] = await readHost(host);
+    await sh(lab(), host, SERVE);
+    requireSuccess(await play('-e', /add: -e '(.*?)'/.exec(printed)[1]));
+    expect((await readHost(host))[0]).toBe(boot);
+  });
+});

@@ -1,4 +1,4 @@
-/** Tests how the patch playbooks find a kernel that is newer than the running one. */
+/** Tests how the patch playbooks read `reboot`, and find a kernel that is newer than the running one. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,10 +6,12 @@ import { dirname, join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 
-const TASKS = parse(readFileSync(resolve(import.meta.dirname, '../../../playbooks/tasks/patch.yaml'), 'utf8'));
-const SCRIPT = TASKS.find(({ name }) => name === 'look for a newer kernel').shell;
+import { play } from './local-hosts.ts';
 
-function findNewerKernel(running: string, images: readonly string[], isInstalledAfterBoot = false) {
+const read = (name) => parse(readFileSync(resolve(import.meta.dirname, `../../../playbooks/${name}.yaml`), 'utf8'));
+const SCRIPT = read('tasks/patch').find(({ name }) => name === 'look for a newer kernel').shell;
+
+function findNewerKernel(running: string, images: readonly string[], isInstalledAfterBoot = false, env = {}) {
   const root = mkdtempSync(join(tmpdir(), 'lvsctl-kernels-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const files = images.map((name) => (name.endsWith('/') ? `lib/modules/${name}vmlinuz` : `boot/vmlinuz-${name}`));
@@ -18,7 +20,10 @@ function findNewerKernel(running: string, images: readonly string[], isInstalled
     writeFileSync(join(root, path), `btime ${isInstalledAfterBoot ? 1 : 9_999_999_999}\n`);
   }
   const script = SCRIPT.replaceAll(/\/(boot|lib|proc)\//g, `${root}$&`);
-  return execFileSync('sh', ['-c', `uname() { echo ${running}; }\n${script}`], { encoding: 'utf8' }).trim();
+  return execFileSync('sh', ['-c', `uname() { echo ${running}; }\n${script}`], {
+    encoding: 'utf8',
+    env: { ...process.env, ...env },
+  }).trim();
 }
 
 it.each([
@@ -41,3 +46,24 @@ it.each([
 ])('with %s running and %s written after the boot, the newer kernel is %j', (running, image, newer) => {
   expect(findNewerKernel(running, [image], true)).toBe(newer);
 });
+
+it('compares only the versions after a reboot', () => {
+  const find = (image) => findNewerKernel('6.1.0-9-amd64', [image], true, { LVS_REBOOTED: '1' });
+  expect([find('6.1.0-9-amd64'), find('6.1.0-10-amd64')]).toEqual(['', '6.1.0-10-amd64']);
+});
+
+it.each(['rolling-maintenance', 'failover-and-patch-directors'])(
+  '%s refuses only an unclear `reboot`',
+  async (name) => {
+    const playbook = JSON.stringify([{ hosts: 'all', tasks: read(name)[0].tasks.slice(0, 1) }]);
+    const values = {
+      ok: ['needed', 'always', 'never', 'no', 'False', '0', '', false, null],
+      failed: ['yes', true, 'Always', 'neded'],
+    };
+    for (const [status, own] of Object.entries(values))
+      for (const reboot of own)
+        expect((await play(playbook, { extraVars: { reboot } })).results, String(reboot)).toEqual([
+          `check the variables web1 ${status}`,
+        ]);
+  },
+);
