@@ -51,7 +51,7 @@ done
 const SELECT_INTERPRETER: ShellText = {
   shell: `set --
 if ! [ -x "$lvs_program" ]; then
-  case $(head -c 4 "$lvs_program" | tr -d '\\\\0') in
+  case $(head -c 4 "$lvs_program" | tr -d '\\0') in
     '#!'*) read -r lvs_file lvs_option <<END
 $(sed -n '1s/^#!//p' "$lvs_program")
 END
