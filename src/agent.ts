@@ -17,6 +17,7 @@ import { createMarkRuleWatcher } from './agent/kernel/nftables-events.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
+import { countReceivedFrames } from './agent/kernel/received-frames.ts';
 import { systemSysctls } from './agent/kernel/sysctls.ts';
 import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
@@ -73,6 +74,7 @@ async function serve(): Promise<void> {
       closed: systemClosedConnections,
       listConnections: listSystemConnections,
       connectionTable: { listPages: listSystemTablePages, openLoader: openSystemSyncLoader },
+      countReceivedFrames,
       hasNeighbours: createNeighbourCheck(rawio),
       announcementNetwork: openAnnouncementNetwork(rawio),
     },

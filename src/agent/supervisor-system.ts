@@ -16,6 +16,7 @@ import type { Ipvs } from './kernel/ipvs.ts';
 import type { findLocalInterfaces } from './kernel/local-addresses.ts';
 import type { HasNeighbours, ResolveMacs } from './kernel/neighbours.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';
+import type { countReceivedFrames } from './kernel/received-frames.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
 import type { AlerterOptions } from './notify/alerts/alerter.ts';
 import type { ConnectionTableAccess } from './resync/copy-table.ts';
@@ -33,6 +34,7 @@ export interface SupervisorKernel {
   readonly listConnections: ListConnections;
   readonly connectionTable: ConnectionTableAccess;
   readonly hasNeighbours: HasNeighbours;
+  readonly countReceivedFrames: typeof countReceivedFrames;
   readonly announcementNetwork: AnnouncementNetwork;
   readonly datagrams: Datagrams;
 }

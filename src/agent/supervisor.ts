@@ -147,7 +147,7 @@ export class Supervisor {
     this.#configured = stored;
     this.system.journal.director = stored?.self ?? '';
     keyRotation.configure(stored);
-    this.components.isolation.configure(stored?.config ?? null);
+    this.components.isolation.configure(stored);
     trackers.configure(stored);
     notifications.configure(stored);
     this.components.servedListeners.configure(stored?.config ?? null);
@@ -221,7 +221,7 @@ export class Supervisor {
 
   #updateRestraints(): void {
     const { view, isolation, roles } = this.components;
-    isolation.update(takeSnapshot(view), this.system.hasNeighbours);
+    isolation.update(takeSnapshot(view), this.system);
     roles.updateRestraints();
   }
 

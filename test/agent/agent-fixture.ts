@@ -72,6 +72,7 @@ export class AgentFixture {
       closed,
       listConnections: async () => this.connections,
       connectionTable: this.connectionTable,
+      countReceivedFrames: () => null,
       hasNeighbours: () => true,
       announcementNetwork: this.announcementNetwork,
       manager,

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest'
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
-import { buildClientPrefix } from '../../vm-lab/namespace.ts';
+import { buildClientPrefix, runInLab } from '../../vm-lab/namespace.ts';
+import { getBridgePort } from '../../vm-lab/network.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
@@ -227,6 +228,22 @@ describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
       expect(await findMaster()).toBe(healthy);
     },
   );
+
+  it('leaves a MASTER whose port receives nothing, and does not return after the repair', LONG, async () => {
+    printEventsOnFailure();
+    const master = await findMaster();
+    const port = getBridgePort(master, 'front');
+    const changeQueue = (verb) =>
+      runInLab(lab().namespace, `tc -n fabric qdisc ${verb} dev ${port} root pfifo limit 0`.split(' '));
+    const findOthers = async () => (await findVipOwners(lab(), VIP, hosts)).filter((name) => name !== master).join();
+    let successor = '';
+    await underLoad(`${hosts.length} directors, port receives nothing`, VIP, async () => {
+      await changeQueue('add');
+      successor = await eventually(findOthers, (names) => hosts.includes(names), 60_000);
+    }).finally(() => changeQueue('delete'));
+    await waitForAlarms(/./, 0);
+    expect(await findMaster()).toBe(successor);
+  });
 
   it('keeps the VIP when the proxy fails everywhere at once, and does not report success', LONG, async () => {
     printEventsOnFailure();

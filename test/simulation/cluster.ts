@@ -190,8 +190,7 @@ export class Cluster {
   #tick() {
     this.time.after(TICK_MS, () => this.#tick());
     for (const { vips } of this.stored.config.instances) this.#resolve(vips[0].address);
-    if (this.settings.hasClients && this.settings.hasServices)
-      for (const vip of this.vips.keys()) this.#sendRequests(vip);
+    if (this.settings.hasClients) for (const vip of this.vips.keys()) this.#sendRequests(vip);
     this.onTick();
   }
 
@@ -209,9 +208,11 @@ export class Cluster {
   }
 
   #sendRequests(vip) {
-    for (const hop of this.listNextHops(vip))
-      if (hop.accepts(vip) && this.network.passes('router', hop.name, 'eth1'))
-        hop.kernel.ipvs.countPacket(`tcp ${vip}:${this.vips.get(vip)[0].port}`);
+    const [service] = this.vips.get(vip);
+    for (const hop of this.listNextHops(vip).filter(({ name }) => this.network.passes('router', name, 'eth1'))) {
+      hop.receivedFrames.eth1++;
+      if (service !== undefined && hop.accepts(vip)) hop.kernel.ipvs.countPacket(`tcp ${vip}:${service.port}`);
+    }
   }
 }
 

@@ -16,7 +16,7 @@ import { FakeMacvlans } from '../agent/kernel/fakes/fake-macvlans.ts';
 import { FakeServiceManager } from '../agent/kernel/fakes/fake-service-manager.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
 import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
-import { createStreams } from './network.ts';
+import { createStreams, toSegment } from './network.ts';
 import { Process } from './virtual-time.ts';
 
 const [CONFIG, HANDOVER] = ['/state/config.json', '/run/handover'];
@@ -37,6 +37,7 @@ export class Director {
   kernel;
   /** undefined until the supervisor has started. */
   supervisor: Supervisor | undefined;
+  readonly receivedFrames = { eth1: 0, eth2: 0 };
   clockErrorMs = 0;
   isDiskFull = false;
   readonly #cluster;
@@ -196,10 +197,11 @@ export class Director {
       journal: new Journal((line) => cluster.log(`${this.name} agent: ${line}`), this.clock.wall),
       random: cluster.random,
       createUuid: () => `id-${++this.#ids}`,
+      countReceivedFrames: (segment) => this.receivedFrames[segment],
       hasNeighbours: (segment) => cluster.network.connects(this.name, 'router', segment),
       resolveMacs: async () => new Map(),
       listConnections: async () => [],
-      findLocalInterfaces: () => new Map(),
+      findLocalInterfaces: (vips) => new Map(vips.filter((vip) => this.holds(vip)).map((vip) => [vip, toSegment(vip)])),
       connectVrrp: () => this.#connectVrrp(process),
       createProbe: (spec) => () => cluster.probe(this, spec, sleep),
       createChannels: () => [],

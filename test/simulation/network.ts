@@ -66,7 +66,9 @@ export class Network {
       let delayMs = LATENCY_MS;
       for (const { loss, delayMs: mostMs } of this.disturbances)
         delayMs += this.#random() < loss ? Infinity : this.#random() * mostMs;
-      if (delayMs < Infinity) socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
+      if (delayMs === Infinity) continue;
+      socket.director.receivedFrames[segment]++;
+      socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
     }
   }
 

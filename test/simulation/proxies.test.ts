@@ -82,3 +82,34 @@ describe('with trackers of an announcement', () => {
     expect(moves.map(([, names]) => names)).toEqual(['lb2', '', 'lb2', 'lb1 lb2']);
   });
 });
+
+describe('a faulty port', () => {
+  const cut = (director, direction, traffic = 'eth1') => ({
+    type: 'cut',
+    director,
+    atS: 0,
+    forS: 60,
+    traffic,
+    direction,
+  });
+  const REPLACED = [
+    [within(0, 20), 'lb1 lb2'],
+    [within(60, 2), 'lb2'],
+  ];
+
+  it.each(['in', 'both'])('of the MASTER (%s) moves the VIP once', async (direction) => {
+    expect(await play({}, cut(1, direction))).toEqual(REPLACED);
+  });
+
+  it('of the MASTER does not undo a hand-over', async () => {
+    expect(await play({}, cut(1, 'in'), { type: 'handOver', atS: 0, forS: 1 })).toEqual(REPLACED);
+  });
+
+  it.each([{ preempts: true }, { kind: 'sync-group' }, { directors: 3 }])('is noticed with %j', async (settings) => {
+    expect((await play(settings, cut(1, 'in')))[0]).toEqual([within(0, 25), expect.stringContaining('lb2')]);
+  });
+
+  it.each([false, true])('of the BACKUP that sends nothing moves no VIP (preempt: %s)', async (preempts) => {
+    expect(await play({ preempts }, cut(2, 'out'))).toEqual([]);
+  });
+});

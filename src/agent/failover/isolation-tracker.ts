@@ -7,11 +7,10 @@
  * no services or has unmanaged peers, which could otherwise preempt it.
  */
 
-import type { Config } from '../../model/config/config.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView, Doubt } from '../decisions/agent-view.ts';
-import type { HasNeighbours } from '../kernel/neighbours.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import { type Group, listGroups, type Observation, observe } from './isolation-signs.ts';
+import { type Group, type LinkSigns, listGroups, type Observation, observe } from './isolation-signs.ts';
 import { toDoubt, type Watch, watchMaster } from './master-doubt.ts';
 
 interface TrackedGroup extends Group {
@@ -31,17 +30,17 @@ export class IsolationTracker {
   doubts: ReadonlyMap<string, Doubt> = new Map();
   #groups: readonly TrackedGroup[] = [];
 
-  configure(config: Config | null): void {
+  configure(stored: StoredConfig | null): void {
     const before = new Map(this.#groups.map((group) => [group.routerIds[0], group]));
-    this.#groups = (config === null ? [] : listGroups(config)).map((group) => ({
+    this.#groups = (stored === null ? [] : listGroups(stored)).map((group) => ({
       ...before.get(group.routerIds[0]),
       ...group,
     }));
   }
 
   /** Call this about once a second, and after VRRP transitions. */
-  update(view: AgentView, hasNeighbours: HasNeighbours): void {
-    const observation = observe(view, hasNeighbours);
+  update(view: AgentView, links: LinkSigns): void {
+    const observation = observe(view, this.#groups, links);
     const doubts = new Map<string, Doubt>();
     const names = this.#groups.flatMap((group) => {
       const reports = group.names.flatMap((name) => observation.reports.get(name) ?? []);

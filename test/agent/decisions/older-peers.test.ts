@@ -58,7 +58,7 @@ it.each([
 ])('lowers the priority of a MASTER without clients (%s) beside %s', (expected, _peer, message, instance) => {
   const own = storedConfig(webTopology({ ports: [1], instance }));
   const isolation = new IsolationTracker();
-  isolation.configure(own.config);
-  for (const view of listViews({ ...message, atMs: 0 }, { own })) isolation.update(view, () => true);
+  isolation.configure(own);
+  for (const view of listViews({ ...message, atMs: 0 }, { own })) isolation.update(view, { hasNeighbours: () => true });
   expect(isolation.doubts.get('public')?.isQuiet ?? false).toBe(expected);
 });

@@ -14,21 +14,28 @@ function createDirector({ instance = '', self = 'lb1', change = (text) => text, 
   const world = { nowMs: 0, report: {}, peerMasters: null, packets: 0, hasNeighbours: false, ...initial };
   const stored = storedConfig(change(webTopology({ ports: [80], instance })), { self });
   const isolation = new IsolationTracker();
-  isolation.configure(stored.config);
+  isolation.configure(stored);
   const view = createLiveView(() => ({
     nowMs: world.nowMs,
     stored,
     vrrp: {
       instances: ['public', 'inside'].map((name) => instanceReport({ name, ...world.report })),
       unproven: isolation.unproven,
+      ...(world.peers && { doubts: isolation.doubts }),
     },
-    peers: { all: [{ lastMessage: world.peerMasters && { atMs: world.nowMs, masters: world.peerMasters } }] },
+    peers: world.peers ?? {
+      all: [{ lastMessage: world.peerMasters && { atMs: world.nowMs, masters: world.peerMasters } }],
+    },
     table: { entries: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }] },
     resync: { isUnderWay: world.isResyncing },
   }));
   let decision = decideRestraints(view, new Map());
   const update = () => {
-    isolation.update(view, () => world.hasNeighbours);
+    isolation.update(view, {
+      hasNeighbours: () => world.hasNeighbours,
+      countReceivedFrames: (device) => world.frames?.[device] ?? null,
+      findLocalInterfaces: () => new Map([[VIP, world.vipInterface ?? 'eth1']]),
+    });
     decision = decideRestraints(view, decideStepDown(view, () => false).ratings, decision);
   };
   /** Changes the world, and returns the restraints after some seconds. */
@@ -91,6 +98,37 @@ describe('an instance is unproven', () => {
     });
     expect(run(60, MASTER)).toEqual([...UNPROVEN, 'inside isUnproven']);
     expect(run(3, { packets: 1 })).toEqual([]);
+  });
+});
+
+describe('a MASTER without services that hears no peer', () => {
+  const QUIET = ['public isQuiet'];
+  const silentPeer = (lastMessage) => ({ startedMs: -60_000, all: [{ lastMessage }] });
+  const create = (world) =>
+    createDirector({
+      ...MASTER,
+      hasNeighbours: true,
+      change: (text) => text.slice(0, text.indexOf('services:')),
+      peers: silentPeer({ atMs: -3_000, masters: [], standings: [] }),
+      ...world,
+    });
+
+  it('is quiet while its interface receives nothing, and until the next election is over', () => {
+    const run = create({ frames: { eth1: 7 } });
+    expect([run(1), run(1), run(3, { frames: { eth1: 8 } }), run(1)]).toEqual([[], QUIET, QUIET, []]);
+  });
+
+  it('allows a long pause on the interface of the VIP, and ignores a silent link for advertisements', () => {
+    const run = create({ vipInterface: 'eth5', frames: { eth1: 7, eth5: 0 } });
+    expect([run(1), run(9, { frames: { eth1: 7, eth5: 1 } }), run(1)]).toEqual([[], [], QUIET]);
+  });
+
+  it.each([
+    { frames: {} },
+    { vipInterface: 'lo', frames: { lo: 0 } },
+    { frames: { eth1: 0 }, peers: silentPeer(null) },
+  ])('keeps its priority with %j', (world) => {
+    expect(create(world)(60)).toEqual([]);
   });
 });
 
