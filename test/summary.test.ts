@@ -1,8 +1,27 @@
 import { expect, it } from 'vitest';
-import { type FileResult, formatCounts, formatLists, summarizeRun, type TestResult } from './summary.ts';
+import {
+  addSummaries,
+  type FileResult,
+  formatCounts,
+  formatLeftOut,
+  formatLists,
+  hasPassed,
+  leaveOut,
+  summarizeRun,
+  type TestResult,
+} from './summary.ts';
 
 function result(state: TestResult['state'], change: Partial<TestResult> = {}): TestResult {
-  return { title: state, state, mayRetry: false, wasRetried: false, retryReason: null, errors: [], ...change };
+  return {
+    title: state,
+    state,
+    mayRetry: false,
+    wasRetried: false,
+    retryReason: null,
+    unmetNeeds: null,
+    errors: [],
+    ...change,
+  };
 }
 
 function file(hasFailed: boolean, ...states: TestResult['state'][]): FileResult {
@@ -48,4 +67,18 @@ it('quotes the start of the error of a failed test', () => {
 it('fails a test that allows a retry without a reason', () => {
   const summary = summarizeRun([{ ...file(false), tests: [result('passed', { mayRetry: true })] }], 0);
   expect(summary).toMatchObject({ passed: 0, failed: [expect.stringContaining('without a reason')] });
+});
+
+it('lists what was left out by reason, and fails only a strict run for it', () => {
+  const asRoot = result('skipped', { unmetNeeds: 'needs root' });
+  const run = summarizeRun([{ ...file(false), tests: [asRoot, result('passed'), result('skipped'), asRoot] }], 0);
+  const total = addSummaries([run, leaveOut('the step lab', 'needs Linux')]);
+  expect(formatCounts(total)).toBe('1 passed, 0 failed, 1 skipped, 3 left out');
+  expect(formatLeftOut(total).slice(1)).toEqual([
+    '  needs root',
+    '    a.test.ts (2 of its tests)',
+    '  needs Linux',
+    '    the step lab',
+  ]);
+  expect([hasPassed(total, false), hasPassed(total, true)]).toEqual([true, false]);
 });

@@ -1,4 +1,4 @@
-/** Adds up test results, and lists the tests that failed, were skipped or needed a retry. */
+/** Adds up test results, and lists the tests that failed, were skipped or left out, or needed a retry. */
 
 export interface TestResult {
   readonly title: string;
@@ -6,6 +6,8 @@ export interface TestResult {
   readonly mayRetry: boolean;
   readonly wasRetried: boolean;
   readonly retryReason: string | null;
+  /** Why this machine cannot run the test, or null if it can. */
+  readonly unmetNeeds: string | null;
   /** The messages of a failed test's errors. */
   readonly errors: readonly string[];
 }
@@ -22,9 +24,20 @@ export interface Summary {
   readonly failed: readonly string[];
   readonly skipped: readonly string[];
   readonly retried: readonly string[];
+  /** What this machine cannot run. `name` is a step, or the file of a test. */
+  readonly leftOut: readonly { readonly name: string; readonly reason: string }[];
 }
 
-export const EMPTY_SUMMARY: Summary = { passed: 0, failed: [], skipped: [], retried: [] };
+export const EMPTY_SUMMARY: Summary = { passed: 0, failed: [], skipped: [], retried: [], leftOut: [] };
+
+export function leaveOut(name: string, reason: string): Summary {
+  return { ...EMPTY_SUMMARY, leftOut: [{ name, reason }] };
+}
+
+/** @param isStrict - also requires that nothing was left out */
+export function hasPassed({ passed, failed, leftOut }: Summary, isStrict: boolean): boolean {
+  return passed > 0 && failed.length === 0 && !(isStrict && leftOut.length > 0);
+}
 
 export function addSummaries(summaries: readonly Summary[]): Summary {
   return {
@@ -32,6 +45,7 @@ export function addSummaries(summaries: readonly Summary[]): Summary {
     failed: summaries.flatMap(({ failed }) => failed),
     skipped: summaries.flatMap(({ skipped }) => skipped),
     retried: summaries.flatMap(({ retried }) => retried),
+    leftOut: summaries.flatMap(({ leftOut }) => leftOut),
   };
 }
 
@@ -47,12 +61,15 @@ function summarizeFile({ file, hasFailed, tests }: FileResult): Summary {
   return hasFailed && summary.failed.length === 0 ? { ...summary, failed: [file] } : summary;
 }
 
-function summarizeTest(file: string, { title, state, mayRetry, wasRetried, retryReason, errors }: TestResult): Summary {
+function summarizeTest(file: string, test: TestResult): Summary {
+  const { title, state, mayRetry, wasRetried, retryReason, unmetNeeds, errors } = test;
+  if (state === 'skipped' && unmetNeeds) return leaveOut(file, unmetNeeds);
   const name = `${file} > ${title}`;
   if (mayRetry && retryReason === null) {
     return { ...EMPTY_SUMMARY, failed: [`${name} (allows a retry without a reason; use retryBecause)`] };
   }
   return {
+    ...EMPTY_SUMMARY,
     passed: state === 'passed' ? 1 : 0,
     failed: state === 'failed' ? [[name, ...errors.flatMap(quoteError)].join('\n')] : [],
     skipped: state === 'skipped' || state === 'pending' ? [name] : [],
@@ -66,8 +83,20 @@ function quoteError(message: string): string[] {
   return lines.slice(0, 4).map((line) => `    ${line.slice(0, 2000)}`);
 }
 
-export function formatCounts({ passed, failed, skipped }: Summary): string {
-  return `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`;
+export function formatCounts({ passed, failed, skipped, leftOut }: Summary): string {
+  const counts = `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`;
+  return leftOut.length === 0 ? counts : `${counts}, ${leftOut.length} left out`;
+}
+
+/** Groups by reason, with one line for each step or file. */
+export function formatLeftOut({ leftOut }: Summary): string[] {
+  const lines = [...Map.groupBy(leftOut, ({ reason }) => reason)].flatMap(([reason, entries]) => [
+    `  ${reason}`,
+    ...[...Map.groupBy(entries, ({ name }) => name)].map(
+      ([name, { length }]) => `    ${name}${name.includes('.test.') ? ` (${length} of its tests)` : ''}`,
+    ),
+  ]);
+  return lines.length === 0 ? [] : ['Left out, because this machine cannot run them:', ...lines];
 }
 
 export function formatLists({ skipped, retried, failed }: Summary): string[] {

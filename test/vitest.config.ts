@@ -1,5 +1,7 @@
 import { defineConfig } from 'vitest/config';
+import { SEARCH_PATH } from '../vm-lab/host-packages.ts';
 import { LabOrder } from './lab/lab-order.ts';
+import { findUnmetNeeds } from './needs.ts';
 import { SOAK_ONLY } from './soak-only.ts';
 import { SummaryReporter } from './summary-reporter.ts';
 
@@ -67,15 +69,18 @@ const provide = {
   soak: isSoak,
 };
 
+const unmet = await findUnmetNeeds();
+const tags = Object.entries(unmet).map(([name, reasons]) => ({ name, ...(reasons.length > 0 && { skip: true }) }));
+
 export default defineConfig({
   root: new URL('..', import.meta.url).pathname,
   test: {
-    reporters: [hasNamedFiles ? 'verbose' : 'default', new SummaryReporter()],
+    reporters: [hasNamedFiles ? 'verbose' : 'default', new SummaryReporter(unmet)],
     sequence: { sequencer: LabOrder },
     // concurrent tests (the interoperation matrix) wait for timers, so there may be more of them than processors
     maxConcurrency: 8,
     projects: Object.entries(projects).map(([name, test]) => ({
-      test: { name, setupFiles: ['test/setup.ts'], provide, ...test },
+      test: { name, setupFiles: ['test/setup.ts'], provide, tags, env: { PATH: SEARCH_PATH }, ...test },
     })),
   },
 });

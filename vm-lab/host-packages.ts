@@ -44,6 +44,28 @@ const NON_ROOT_PROGRAMS: PackageRequirements = { newuidmap: 'uidmap', newgidmap:
  */
 export const SEARCH_PATH = [process.env['PATH'] || '/usr/bin:/bin', '/usr/sbin', '/sbin'].join(':');
 
+export const COMPILER_PACKAGES: PackageRequirements = { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' };
+
+const IS_ROOT = process.getuid?.() === 0;
+const INSTALL = ['apt-get', 'install', '--yes', '--no-install-recommends'];
+
+/** @param extra - requirements in addition to those of the lab */
+export function listRequirements(extra: PackageRequirements = {}, backend: Backend = 'uml'): PackageRequirements {
+  return { ...REQUIRED_PROGRAMS, ...BACKEND_PROGRAMS[backend], ...(!IS_ROOT && NON_ROOT_PROGRAMS), ...extra };
+}
+
+export async function canInstallPackages(): Promise<boolean> {
+  const canPromptForSudo = process.stdin.isTTY && process.stderr.isTTY && (await isProgram('sudo'));
+  return (IS_ROOT || canPromptForSudo) && (await isProgram('apt-get'));
+}
+
+export async function describeMissingPackages(missing: readonly string[]): Promise<LabError> {
+  const hint = (await isProgram('apt-get'))
+    ? `run as root: ${[...INSTALL, ...missing].join(' ')}`
+    : 'this machine has no apt-get; use Debian, for example in a virtual machine';
+  return new LabError(`these Debian packages are missing: ${missing.join(' ')}`, { hints: [hint] });
+}
+
 /**
  * Installs missing packages.
  * @param extra - requirements in addition to those of the lab
@@ -54,24 +76,12 @@ export async function ensureHostPackages(
   extra: PackageRequirements = {},
   backend: Backend = 'uml',
 ): Promise<void> {
-  const required = {
-    ...REQUIRED_PROGRAMS,
-    ...BACKEND_PROGRAMS[backend],
-    ...(process.getuid?.() === 0 ? {} : NON_ROOT_PROGRAMS),
-    ...extra,
-  };
+  const required = listRequirements(extra, backend);
   const missing = await findMissingPackages(required);
   if (missing.length === 0) return;
-  const install = ['apt-get', 'install', '--yes', '--no-install-recommends', ...missing];
-  const isRoot = process.getuid?.() === 0;
-  const canPromptForSudo = process.stdin.isTTY && process.stderr.isTTY && (await isProgram('sudo'));
-  if (!(await isProgram('apt-get')) || !(isRoot || canPromptForSudo)) {
-    throw new LabError(`the lab requires packages that are not installed: ${missing.join(' ')}`, {
-      hints: [`run: ${isRoot ? '' : 'sudo '}${install.join(' ')}`],
-    });
-  }
+  if (!(await canInstallPackages())) throw await describeMissingPackages(missing);
   progress.update('packages', `installing ${missing.join(' ')}`);
-  await runInstaller(isRoot ? [] : ['sudo'], install);
+  await runInstaller(IS_ROOT ? [] : ['sudo'], [...INSTALL, ...missing]);
   const stillMissing = await findMissingPackages(required);
   if (stillMissing.length > 0)
     throw new LabError(`required packages are still missing after the installation: ${stillMissing.join(' ')}`);
@@ -114,7 +124,7 @@ async function runInstaller(privilege: readonly string[], install: readonly stri
   throw new LabError('cannot install the packages that the lab requires', { hints });
 }
 
-async function findMissingPackages(required: PackageRequirements): Promise<string[]> {
+export async function findMissingPackages(required: PackageRequirements): Promise<string[]> {
   const found = await Promise.all(
     Object.keys(required).map((name) => (name.startsWith('/') ? isFile(name) : isProgram(name))),
   );

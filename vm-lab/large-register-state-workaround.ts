@@ -6,7 +6,7 @@
 import { readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { PackageRequirements } from './host-packages.ts';
+import { COMPILER_PACKAGES, type PackageRequirements } from './host-packages.ts';
 
 /** The padding needs no content, because a process has no AMX state unless it asks the host for it. */
 const SOURCE = `#define _GNU_SOURCE
@@ -36,7 +36,7 @@ async function hasAmx(): Promise<boolean> {
 }
 
 export async function listWorkaroundPackages(): Promise<PackageRequirements> {
-  return (await hasAmx()) ? { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' } : {};
+  return (await hasAmx()) ? COMPILER_PACKAGES : {};
 }
 
 /** Compiles the library into the folder if the processor needs it. */

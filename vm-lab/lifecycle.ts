@@ -6,7 +6,6 @@ import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ROUTER_PACKAGES, startRouter } from './bgp-router.ts';
 import { writeSeed } from './first-boot-config-disk.ts';
-import { ensureHostPackages } from './host-packages.ts';
 import { listMachines, type Machine } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
 import { LabError } from './lab-error.ts';
@@ -16,7 +15,7 @@ import { buildWorkaround, listWorkaroundPackages } from './large-register-state-
 import { closeNamespace, findNamespace, openNamespace, runInLab } from './namespace.ts';
 import { buildNetworkScript } from './network.ts';
 import type { Lab } from './open-running-lab.ts';
-import { checkPrerequisites } from './prerequisites.ts';
+import { ensurePrerequisites } from './prerequisites.ts';
 import { type ProgressReporter, SILENT_PROGRESS } from './progress.ts';
 import { type LabState, readLabState, writeLabState } from './running-lab-state-file.ts';
 import { generateKeys, writeSshFiles } from './ssh.ts';
@@ -90,8 +89,7 @@ async function prepareHost(
     ...(settings.scaleOut && ROUTER_PACKAGES),
     ...(settings.backend === 'uml' && (await listWorkaroundPackages())),
   };
-  await ensureHostPackages(progress, packages, settings.backend);
-  await checkPrerequisites(settings.backend, machines);
+  await ensurePrerequisites(progress, packages, settings.backend, machines);
   return { ...settings, image: await ensureImage(progress, settings) };
 }
 

@@ -1,13 +1,21 @@
-/**
- * Checks the lab's requirements that cannot be met by installing a package: CPU architecture, user namespaces and
- * memory.
- */
+/** Checks that this machine can run the lab, and installs its packages. */
+import { existsSync } from 'node:fs';
 import { access, constants, readFile } from 'node:fs/promises';
 import { arch, userInfo } from 'node:os';
 import { execa } from 'execa';
+import {
+  canInstallPackages,
+  describeMissingPackages,
+  ensureHostPackages,
+  findMissingPackages,
+  listRequirements,
+  type PackageRequirements,
+} from './host-packages.ts';
 import type { Machine } from './hosts-and-addresses.ts';
 import { LabError } from './lab-error.ts';
+import { getCacheDir } from './lab-paths.ts';
 import type { Backend } from './lab-settings.ts';
+import type { ProgressReporter } from './progress.ts';
 import { getQemuMemoryMib } from './qemu.ts';
 
 /** The memory needed for five User-Mode Linux machines and their disk caches. An idle lab uses about 0.5 GiB. */
@@ -24,27 +32,57 @@ const NAMESPACE_SYSCTLS: readonly (readonly [string, string, string])[] = [
 ];
 
 /**
- * Checks that the local machine can run the lab.
- * @throws LabError if the platform is unsupported, memory is insufficient, or namespaces cannot be created
+ * Installs the missing packages, unless the lab could not run even with them.
+ * @param extra - requirements in addition to those of the lab
+ * @throws LabError with every obstacle and its fix
  */
-export async function checkPrerequisites(backend: Backend, machines: readonly Machine[]): Promise<void> {
-  if (process.platform !== 'linux' || arch() !== 'x64') {
-    throw new LabError(`the lab requires Linux on x86_64, but this machine is ${process.platform} on ${arch()}`);
+export async function ensurePrerequisites(
+  progress: ProgressReporter,
+  extra: PackageRequirements,
+  backend: Backend,
+  machines: readonly Machine[],
+): Promise<void> {
+  const obstacles = await listLabObstacles(backend, machines);
+  const missing = await findMissingPackages(listRequirements(extra, backend));
+  if (missing.length > 0 && !(await canInstallPackages())) obstacles.push(await describeMissingPackages(missing));
+  if (obstacles.length > 0) {
+    const hints = obstacles.flatMap((obstacle) => [obstacle.message, ...obstacle.hints.map((hint) => `  ${hint}`)]);
+    throw new LabError('cannot run the lab on this machine', { hints });
   }
+  await ensureHostPackages(progress, extra, backend);
+}
+
+/** Returns the obstacles that no package removes. */
+export async function listLabObstacles(backend: Backend, machines: readonly Machine[]): Promise<LabError[]> {
+  if (process.platform !== 'linux' || arch() !== 'x64')
+    return [new LabError(`the lab requires Linux on x86_64, but this machine is ${process.platform} on ${arch()}`)];
   const qemuMemoryMib = machines.reduce((sum, machine) => sum + getQemuMemoryMib(machine), 0);
-  await checkMemory(backend === 'qemu' ? qemuMemoryMib : UML_MEMORY_MIB);
-  if (backend === 'qemu') await checkTapAccess();
-  const probe = await execa('unshare', ['--user', '--map-root-user', '--net', '--mount', '--pid', '--fork', 'true'], {
-    reject: false,
+  return collectObstacles([
+    checkNamespaces(),
+    ...(backend === 'qemu' ? [checkMemory(qemuMemoryMib), checkTapAccess()] : [checkMemory(UML_MEMORY_MIB)]),
+    // Only the build of an image needs the ranges.
+    ...(existsSync(getCacheDir()) ? [] : [checkIdRanges()]),
+  ]);
+}
+
+/** Waits for all checks, and returns the LabErrors that they throw. */
+export async function collectObstacles(checks: readonly Promise<void>[]): Promise<LabError[]> {
+  return (await Promise.allSettled(checks)).flatMap((result) => {
+    if (result.status === 'fulfilled') return [];
+    if (result.reason instanceof LabError) return [result.reason];
+    throw result.reason;
   });
-  if (probe.failed) {
-    throw new LabError(
-      `user ${userInfo().username} is not allowed to create namespaces on this machine: ${probe.stderr.trim()}`,
-      {
-        hints: await buildNamespaceHints(),
-      },
-    );
-  }
+}
+
+/** @throws LabError if the user cannot create namespaces */
+export async function checkNamespaces(): Promise<void> {
+  const args = ['--user', '--map-root-user', '--net', '--mount', '--pid', '--fork', 'true'];
+  const { failed, stderr, originalMessage } = await execa('unshare', args, { reject: false, timeout: 30_000 });
+  if (!failed) return;
+  const cause = stderr.trim() || originalMessage || 'unshare did not finish';
+  throw new LabError(`this user cannot create namespaces (${cause})`, {
+    hints: await buildNamespaceHints(),
+  });
 }
 
 /**
@@ -84,7 +122,9 @@ async function buildNamespaceHints(): Promise<string[]> {
   const candidates = await Promise.all(
     NAMESPACE_SYSCTLS.map(async ([name, blocking, allowing]) => {
       const value = await readFile(`/proc/sys/${name.replaceAll('.', '/')}`, 'utf8').catch(() => '');
-      return value.trim() === blocking ? `run: sudo sysctl -w ${name}=${allowing}` : '';
+      return value.trim() === blocking
+        ? `add ${name}=${allowing} to a file in /etc/sysctl.d, and run: sudo sysctl --system`
+        : '';
     }),
   );
   const hints = candidates.filter((hint) => hint !== '');

@@ -8,3 +8,9 @@ export interface ProgressReporter {
 }
 
 export const SILENT_PROGRESS: ProgressReporter = { update: () => {}, done: () => {} };
+
+function printLine(subject: string, message: string): void {
+  process.stderr.write(`${subject}: ${message}\n`);
+}
+
+export const PRINTED_PROGRESS: ProgressReporter = { update: printLine, done: printLine };

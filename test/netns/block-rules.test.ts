@@ -1,5 +1,4 @@
 /** Tests the rules for blocked clients with real packets, on nftables, beside firewalld, and on iptables-legacy. */
-import { userInfo } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { quote } from '../../src/controller/transport/shell/quote.ts';
 import { START_FIREWALLD, startFirewalledDirector } from './firewall/firewalled-director.ts';
@@ -27,7 +26,7 @@ const CASES = [
   },
 ];
 
-describe.runIf(userInfo().uid === 0).concurrent('a block', () => {
+describe.concurrent('a block', { tags: ['root'] }, () => {
   it.for(CASES)(
     'drops only the balanced traffic of the client, and is restored after a reload: $title',
     { timeout: 300_000 },
@@ -50,7 +49,7 @@ describe.runIf(userInfo().uid === 0).concurrent('a block', () => {
   );
 });
 
-it.runIf(userInfo().uid === 0)('the table for blocks is not a firewall that lvsctl checks or manages', async () => {
+it('the table for blocks is not a firewall that lvsctl checks or manages', { tags: ['root'] }, async () => {
   const director = await startFirewalledDirector();
   onTestFinished(director.stop);
   for (const table of ['lvs_agent_block', 'own'])

@@ -1,5 +1,4 @@
 /** Compares lvsctl's verdicts on real firewalls with what real packets show, and tests `firewall: manage` on them. */
-import { userInfo } from 'node:os';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
@@ -66,7 +65,7 @@ async function openWithScript(director: FirewalledDirector, opened = []) {
   return rules;
 }
 
-describe.runIf(userInfo().uid === 0)('real firewalls', { timeout: SETUP_TIMEOUT_MS }, () => {
+describe('real firewalls', { tags: ['root'], timeout: SETUP_TIMEOUT_MS }, () => {
   it.each(PLAIN_RULE_SETS)(
     '$title: the verdicts are true, and manage opens what is dropped',
     async ({ commands, doubts }) => {

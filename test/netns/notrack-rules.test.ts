@@ -1,11 +1,10 @@
 /** Tests the nftables rules that keep services out of connection tracking. The lab tests those for iptables. */
-import { userInfo } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { buildNftNotrackScript } from '../../src/agent/kernel/notrack-scripts.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../src/controller/host/operations/agent-removal.ts';
 import { startFirewalledDirector } from './firewall/firewalled-director.ts';
 
-it.runIf(userInfo().uid === 0)('exempts only the listed addresses and ports', { timeout: 300_000 }, async () => {
+it('exempts only the listed addresses and ports', { tags: ['root'], timeout: 300_000 }, async () => {
   const { sh, stop } = await startFirewalledDirector();
   onTestFinished(stop);
   const listeners = [

@@ -2,7 +2,6 @@
  * Tests the return path of a NAT realserver whose port is published, with real packets and each firewall program. The
  * realserver has its default route through `front`. The gateway and the client are in `back`.
  */
-import { userInfo } from 'node:os';
 import { describe, it } from 'vitest';
 import { createHostReader } from '../../src/controller/cluster/verify/path-host-reader.ts';
 import { judgeRealserverRoutes } from '../../src/controller/cluster/verify/path-realserver-routes.ts';
@@ -86,7 +85,7 @@ const ONLY_LEGACY = `${WITHOUT_NFT}for n in ip ip6; do for p in '' -save -restor
 const DNAT6 = 'ip6tables -t nat -A PREROUTING -p tcp --dport 80 -j DNAT --to-destination [fd17::2]:8080';
 const REDIRECT = 'iptables -t nat -A PREROUTING -p tcp --dport 80 -j REDIRECT --to-ports 8080';
 
-describe.runIf(userInfo().uid === 0).concurrent('a published port', { timeout: 300_000 }, () => {
+describe.concurrent('a published port', { tags: ['root'], timeout: 300_000 }, () => {
   it.for([
     ['Docker', buildDockerRules('iptables')],
     ['Docker on the RIP, without nft', WITHOUT_NFT + buildDockerRules('iptables', IPV4.rip)],

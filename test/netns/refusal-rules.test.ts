@@ -1,5 +1,4 @@
 /** Tests the rules that keep a cut-off MASTER from refusing clients, with real packets. */
-import { userInfo } from 'node:os';
 import { describe, it } from 'vitest';
 import { quote } from '../../src/controller/transport/shell/quote.ts';
 import { startFirewalledDirector } from './firewall/firewalled-director.ts';
@@ -10,7 +9,7 @@ const [NORMAL, GUARDED, SILENT_PORT] = ['served refused refused', 'served silent
 /** The realserver behind the director has no open port. */
 const UNGUARDED = [NORMAL, NORMAL, NORMAL, 'refused refused refused', NORMAL];
 
-describe.runIf(userInfo().uid === 0).concurrent('the rules of a cut-off MASTER', () => {
+describe.concurrent('the rules of a cut-off MASTER', { tags: ['root'] }, () => {
   it.for(['nftables', 'iptables-legacy'])(
     'drop only the refusals and first SYNs of its VIPs, and the replies from the ports of realservers with %s',
     { timeout: 300_000 },

@@ -1,5 +1,4 @@
 /** Tests the rule that drops a director's own connection sync messages, with real packets. */
-import { userInfo } from 'node:os';
 import { describe, it } from 'vitest';
 import { quote } from '../../src/controller/transport/shell/quote.ts';
 import { startFirewalledDirector } from './firewall/firewalled-director.ts';
@@ -19,7 +18,7 @@ link set eth1 up
 address add 10.77.1.12/24 dev eth1
 END`;
 
-describe.runIf(userInfo().uid === 0).concurrent('on a network that returns multicast', () => {
+describe.concurrent('on a network that returns multicast', { tags: ['root'] }, () => {
   it.for([
     ['nftables', '224.0.0.81'],
     ['nftables', 'ff02::81'],

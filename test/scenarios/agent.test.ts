@@ -346,7 +346,7 @@ describe('the link to the VRRP process', () => {
     });
   });
 
-  it('sends the state of each tracker, and raises an alarm for those that are down', async () => {
+  it('sends the state of each tracker, and raises an alarm for those that are down', { tags: ['root'] }, async () => {
     const vrrp = await agent.startVrrp();
     const [hold, unsafe] = [join(agent.folder, 'hold'), join(agent.folder, 'check')];
     writeFileSync(unsafe, '#!/bin/sh\n');

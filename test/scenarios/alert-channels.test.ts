@@ -1,4 +1,6 @@
 /** Tests the mail and webhook channels against real servers on loopback: the data sent, and the errors reported. */
+// @module-tag openssl
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -277,7 +279,7 @@ describe('a webhook', () => {
   });
 });
 
-describe('a webhook behind tinyproxy', () => {
+describe('a webhook behind tinyproxy', { tags: ['tinyproxy'] }, () => {
   let proxy = '';
   let log = '';
   beforeAll(async () => {

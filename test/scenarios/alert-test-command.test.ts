@@ -2,7 +2,6 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -45,7 +44,7 @@ async function lvsctl(...args: string[]) {
 const ctl = () => runCtl(join(lb1.agent.folder, 'control.sock'), ['alert', 'test'], () => {});
 const listAlarms = async () => (await lb1.agent.state()).alarms.filter((alarm) => alarm.includes(' by '));
 
-describe.runIf(userInfo().uid === 0)('lvsctl alert test', { timeout: 120_000 }, () => {
+describe('lvsctl alert test', { tags: ['hosts'], timeout: 120_000 }, () => {
   beforeEach(async () => {
     [lb1, lb2, hook, mail] = [new SshDirector('lb1'), new SshDirector('lb2'), new WebhookServer(), new SmtpServer()];
     both = [lb1, lb2];

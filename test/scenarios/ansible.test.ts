@@ -4,7 +4,7 @@
  * ansible.json if it is missing.
  */
 import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
@@ -26,7 +26,7 @@ interface PlayResult {
 let folder = '';
 let hosts: readonly OverlayHost[] = [];
 
-describe.runIf(userInfo().uid === 0)('an Ansible playbook', () => {
+describe('an Ansible playbook', { tags: ['hosts'] }, () => {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-ansible-'));
   });

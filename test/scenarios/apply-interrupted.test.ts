@@ -3,7 +3,6 @@
  * connections. The output must be accurate, no file may be partly written, and the next apply must finish the work.
  */
 import { createHash } from 'node:crypto';
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -47,7 +46,7 @@ async function expectIntactFiles(): Promise<void> {
   }
 }
 
-describe.runIf(userInfo().uid === 0)('lvsctl apply', () => {
+describe('lvsctl apply', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     const result = await cluster.lvsctl('apply', cluster.writeNextTopology(), '--yes').ended;

@@ -1,6 +1,5 @@
 /** Tests the verification of `lvsctl apply` with real agents and real VRRP. These hosts have no IPVS. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type HostName, SystemdCluster } from './systemd-cluster.ts';
 
@@ -26,7 +25,7 @@ const readStatus = async () => JSON.parse((await lvsctl(0, 'status', base, '--js
 const readConfigs = async () => (await readStatus()).directors.map(({ state }) => state.config);
 const holdsVip = async (name: HostName) => (await cluster.sh(name, `ip -o address show to ${VIP}`)) !== '';
 
-describe.runIf(userInfo().uid === 0)('the verification of apply', { timeout: 300_000 }, () => {
+describe('the verification of apply', { tags: ['hosts'], timeout: 300_000 }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     base = cluster.writeNextTopology();

@@ -1,4 +1,6 @@
 /** Builds the arm64 agent release on this machine, with a Node binary from the registry, and runs it under qemu-user. */
+// @module-tag hosts
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

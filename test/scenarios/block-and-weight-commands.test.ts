@@ -1,6 +1,5 @@
 /** Runs `lvsctl block`, `unblock` and `weight` over SSH against two agents with fake kernels. */
 import { randomInt } from 'node:crypto';
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -30,7 +29,7 @@ const listBlocked = () => both.map(({ agent }) => agent.firewall.blocked);
 /** Returns the weights of web1 and web2 on each director. */
 const readWeights = () => Promise.all(both.map(async ({ agent }) => (await agent.weights()).replaceAll(/\S+=/g, '')));
 
-describe.runIf(userInfo().uid === 0)('over SSH', () => {
+describe('over SSH', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     await buildNative();
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];

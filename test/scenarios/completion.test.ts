@@ -19,11 +19,15 @@ const COMPLETION_SCRIPTS = {
   fish: `lvsctl completion fish | source; complete -C 'lvsctl drain w'`,
 } as const;
 
-it.each(Object.entries(COMPLETION_SCRIPTS))('%s completes realserver names', async (shell, script) => {
-  const flags = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell] ?? [];
-  const { stdout } = await execa(shell, [...flags, '-c', script], {
-    cwd: FOLDER,
-    env: { PATH: `${FOLDER}:${process.env['PATH']}`, HOME: FOLDER, LVSCTL_TOPOLOGY: undefined },
-  });
-  expect(stdout.split('\n').map((line) => line.trim())).toEqual(expect.arrayContaining(['web1', 'web2']));
-});
+it.each(Object.entries(COMPLETION_SCRIPTS))(
+  '%s completes realserver names',
+  { tags: ['zsh', 'fish'] },
+  async (shell, script) => {
+    const flags = { bash: ['--norc'], zsh: ['-f'], fish: ['--no-config'] }[shell] ?? [];
+    const { stdout } = await execa(shell, [...flags, '-c', script], {
+      cwd: FOLDER,
+      env: { PATH: `${FOLDER}:${process.env['PATH']}`, HOME: FOLDER, LVSCTL_TOPOLOGY: undefined },
+    });
+    expect(stdout.split('\n').map((line) => line.trim())).toEqual(expect.arrayContaining(['web1', 'web2']));
+  },
+);

@@ -10,7 +10,7 @@ import { CheckTargetServer, runCheck } from './check-target-server.ts';
 
 beforeAll(() => buildNative(), 60_000);
 
-describe('dns, against unbound', () => {
+describe('dns, against unbound', { tags: ['namespaces', 'unbound'] }, () => {
   const LONG = Array.from({ length: 12 }, (_, index) => `${index}`.padEnd(100, 'x'));
   const CONFIG = (port: number): string => `server:
   interface: 127.0.0.1@${port}
@@ -105,7 +105,7 @@ remote-control:
 });
 
 /** OpenSMTPD switches its processes to other users, which requires root. */
-describe.runIf(process.getuid?.() === 0)('smtp, against OpenSMTPD', () => {
+describe('smtp, against OpenSMTPD', { tags: ['hosts'] }, () => {
   const smtp = (helo = 'lb.example', timeoutMs = 10_000): CheckConfig =>
     buildCheck({ kind: 'smtp', helo }, { timeoutMs });
   const sockets: Socket[] = [];

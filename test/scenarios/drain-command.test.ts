@@ -3,7 +3,6 @@
  * codes.
  */
 import { randomInt } from 'node:crypto';
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -61,7 +60,7 @@ const setCounters = (counters: { active?: number; inactive?: number }) =>
   lb1.agent.ipvs.setCounters(HTTP, WEB1, counters);
 const weights = () => Promise.all(both.map(({ agent }) => agent.weights()));
 
-describe.runIf(userInfo().uid === 0)('lvsctl drain', () => {
+describe('lvsctl drain', { tags: ['hosts'] }, () => {
   it('drains on every director, and appears in status until undrain', async () => {
     setCounters({ active: 2, inactive: 1 });
     expect(await lvsctl('drain', 'web1', '--reason', 'new kernel', '--for', '2h')).toEqual({

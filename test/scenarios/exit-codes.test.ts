@@ -34,7 +34,7 @@ realservers: { web1: { rip: 10.0.0.3${sysctl} } }
   return file;
 }
 
-describe.runIf(userInfo().uid === 0)('exit code', () => {
+describe('exit code', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     const mountPrivateRun = 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "$@"';
     sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', mountPrivateRun, 'sh'] });

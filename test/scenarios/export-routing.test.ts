@@ -36,7 +36,7 @@ it.each(
     [daemon, 'own.yaml --director lb1'],
     [daemon, 'own.yaml --director lb1 --asn 4200000000 --peer fd77:1::254=1 --peer 10.77.1.254=1'],
   ]),
-)('%s accepts the lines of %s', async (daemon, args) => {
+)('%s accepts the lines of %s', { tags: ['bird', 'vtysh'] }, async (daemon, args) => {
   const { exitCode, stdout } = await lvsctl('export', daemon, ...args.split(' '));
   expect([exitCode, stdout.includes('s3cret')]).toEqual([0, args.includes('--secrets')]);
   const path = join(FOLDER, 'exported.conf');

@@ -38,7 +38,7 @@ it('writes one private file per director, with passwords only if --secrets is gi
   expect(statSync(file).mode & 0o077).toBe(0);
 });
 
-it('prints DNS records that named-checkzone accepts', async () => {
+it('prints DNS records that named-checkzone accepts', { tags: ['named-checkzone'] }, async () => {
   const { stdout } = await lvsctl('export', 'dns', topology('dual-master'));
   const head =
     '$ORIGIN example.com.\n@ 300 IN SOA ns.example.com. ops.example.com. 1 2 3 4 5\n@ 300 IN NS ns\nns A 192.0.2.1\n';

@@ -1,6 +1,5 @@
 /** Tests `lvsctl history` and `lvsctl rollback` over SSH, on a cluster that release 0.1.0 has set up. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -29,7 +28,7 @@ function writeTopology(interval: string, secret = TOKEN): void {
   writeFileSync(path, original.replace('110ms', interval) + alerts);
 }
 
-describe.runIf(userInfo().uid === 0)('the history', { timeout: TIMEOUT_MS }, () => {
+describe('the history', { tags: ['hosts'], timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     path = cluster.writeNextTopology();

@@ -1,6 +1,5 @@
 /** Tests removing a host from a running cluster, with `lvsctl destroy` and with the remove-realserver playbook. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from './lvsctl-runner.ts';
@@ -22,7 +21,7 @@ async function lvsctl(exitCode: number, ...args: string[]): Promise<string> {
   return output;
 }
 
-describe.runIf(userInfo().uid === 0)('removing a host', () => {
+describe('removing a host', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     path = cluster.writeNextTopology();

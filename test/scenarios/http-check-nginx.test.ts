@@ -1,4 +1,7 @@
 /** Tests HTTP checks against a real nginx, including failures of nginx itself and of its upstream. */
+// @module-tag namespaces
+// @module-tag nginx
+
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';

@@ -1,6 +1,7 @@
 /**
  * Tests HTTPS checks against servers whose certificates come from a trusted CA but may be invalid for other reasons.
  */
+// @module-tag openssl
 
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';

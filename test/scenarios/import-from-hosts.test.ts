@@ -37,7 +37,7 @@ ${Object.entries(FILES)
   .map(([path, text]) => `mkdir -p "$(dirname "$root${path}")"\ncat >"$root${path}" <<'END'\n${text}\nEND`)
   .join('\n')}`;
 
-describe.runIf(process.getuid?.() === 0)('lvsctl import --from', () => {
+describe('lvsctl import --from', { tags: ['hosts'] }, () => {
   let director: OverlayHost;
   let empty: OverlayHost;
 

@@ -1,6 +1,5 @@
 /** Applies a topology of several files over SSH, and runs the commands that store or compare its text. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -21,7 +20,7 @@ async function lvsctl(exitCode: number, ...args: string[]) {
 
 const inFolder = (name: string): string => join(dirname(path), name);
 
-describe.runIf(userInfo().uid === 0)('a topology with included files', { timeout: TIMEOUT_MS }, () => {
+describe('a topology with included files', { tags: ['hosts'], timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     path = cluster.writeNextTopology();

@@ -1,4 +1,6 @@
 /** Compares merged inventories with the real `ansible-inventory --list`, and reads vaults and dynamic inventories. */
+// @module-tag hosts
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -88,7 +88,7 @@ async function countStarts(web: number, number: number): Promise<string> {
   return steps[0]?.stdout.trim() ?? '';
 }
 
-describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
+describe('lvsctl maintain', { tags: ['hosts'] }, () => {
   it('finishes and undrains the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
@@ -174,7 +174,7 @@ describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
   });
 });
 
-describe.runIf(userInfo().uid === 0)('lvsctl maintain --local', () => {
+describe('lvsctl maintain --local', { tags: ['hosts'] }, () => {
   it('keeps stdout as JSON, and refuses a nested maintenance at once', async () => {
     const nested = `${LVSCTL} maintain web2 --run true -t ${folder}/topology.yaml -i ${folder}/hosts.yaml`;
     const command = `echo "batch $LVS_HOSTS"; ${nested}`;
@@ -236,7 +236,7 @@ function writeRollingPlaybook(command: string): string {
   return file;
 }
 
-describe.runIf(userInfo().uid === 0)('a rolling playbook', () => {
+describe('a rolling playbook', { tags: ['hosts'] }, () => {
   it('finishes the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));

@@ -1,7 +1,7 @@
 /** What `lvsctl maintain` reports and leaves behind after a failed host, a lost connection and a lost lock. */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
@@ -52,7 +52,7 @@ async function startWork(name, ...args) {
 
 const listDrained = async () => (await directors[0].agent.state()).overrides.map(({ realserver }) => realserver);
 
-describe.runIf(userInfo().uid === 0)('lvsctl maintain', () => {
+describe('lvsctl maintain', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     await buildNative();
     await Promise.all(directors.map((director) => director.start(TOPOLOGY)));

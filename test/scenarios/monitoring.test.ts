@@ -1,4 +1,5 @@
 /** Checks metrics, alert rules and the dashboard with promtool. Each alert must fire for its own fault only. */
+// @module-tag promtool
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -14,7 +14,7 @@ const nativePath = (name: string): string => join(DIST, process.arch, name);
 
 beforeAll(() => buildNative(), 60_000);
 
-describe('the shipped binaries', () => {
+describe('the shipped binaries', { tags: ['cross-compiler'] }, () => {
   const all = ['x64', 'arm64'].flatMap((arch) =>
     ['rawio.node', 'stdio', 'lvs-run', 'twin', 'vrrp-capture'].map((name) => [arch, name]),
   );
@@ -178,7 +178,7 @@ describe('stdio', () => {
   });
 });
 
-describe.runIf(process.getuid?.() === 0)('lvs-run (as root)', () => {
+describe('lvs-run (as root)', { tags: ['root'] }, () => {
   it('runs a program as the given user, with no capabilities and with no_new_privs', async () => {
     const { stdout } = await execa(nativePath('lvs-run'), ['nobody', '--', 'cat', '/proc/self/status']);
     const status = Object.fromEntries(stdout.split('\n').map((line) => line.split(/:\s+/)));

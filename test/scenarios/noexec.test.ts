@@ -1,4 +1,6 @@
 /** Runs the module `script` in a mount namespace whose folders have the option noexec. */
+// @module-tag namespaces
+
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

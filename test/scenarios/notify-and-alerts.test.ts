@@ -17,7 +17,6 @@ import { WebhookServer } from './webhook-server.ts';
 
 /** Alerts are batched for 2 s before a mail is sent, and each step can take as long again on a busy machine. */
 const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
-const isRoot = process.getuid?.() === 0;
 const [PASSWORD, TOKEN] = ['hunter2', 't0ken'];
 
 let agent: AgentFixture;
@@ -67,7 +66,7 @@ async function waitForVrrpState(state: State): Promise<void> {
   }).toBe(state);
 }
 
-describe.runIf(isRoot)('a notify command', () => {
+describe('a notify command', { tags: ['root'] }, () => {
   let folder: string;
   let topology: string;
   beforeAll(() => {

@@ -1,4 +1,6 @@
 /** Compares the verdict of a plan with that of Debian 11's BIRD 2.0.7, and of the installed BIRD. */
+// @module-tag hosts
+
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../src/controller/host/desired/compute-desired-state.ts';

@@ -2,6 +2,8 @@
  * Tests the transport that runs the system's ssh, here with a certificate login. It must behave like the ssh2
  * transport.
  */
+// @module-tag sshd
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';

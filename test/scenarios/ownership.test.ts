@@ -1,6 +1,5 @@
 /** Tests two clusters on the same hosts, the renaming of a cluster, and realservers that leave the topology. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SystemdCluster } from './systemd-cluster.ts';
@@ -39,7 +38,7 @@ async function lvsctl(exitCode, ...args) {
   return output;
 }
 
-describe.runIf(userInfo().uid === 0)('ownership', { timeout: 300_000 }, () => {
+describe('ownership', { tags: ['hosts'], timeout: 300_000 }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     folder = dirname(cluster.writeNextTopology());

@@ -1,7 +1,6 @@
 /** Runs playbooks and commands against two agents with fake kernels, including realservers that are already drained. */
 import { randomInt } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildNative } from '../../bin/build-native.ts';
@@ -32,7 +31,7 @@ function play(hosts: string, task: object) {
   return lvsctl('play', file);
 }
 
-describe.runIf(userInfo().uid === 0)('on a running cluster', () => {
+describe('on a running cluster', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     await buildNative();
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];

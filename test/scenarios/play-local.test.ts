@@ -1,6 +1,6 @@
 /** Tests `lvsctl play` with hosts that use `ansible_connection: local`. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { createLvsctlRunner } from './lvsctl-runner.ts';
@@ -9,7 +9,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lvsctl-here-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const lvsctl = createLvsctlRunner(folder);
 
-it.runIf(userInfo().uid === 0)('runs local hosts without SSH, and supports --limit @failed', async () => {
+it('runs local hosts without SSH, and supports --limit @failed', { tags: ['root'] }, async () => {
   writeFileSync(join(folder, 'hosts.yaml'), 'all: { vars: { ansible_connection: local }, hosts: { a: , b: , c: } }\n');
   writeFileSync(
     join(folder, 'play.yml'),
@@ -32,7 +32,7 @@ it.runIf(userInfo().uid === 0)('runs local hosts without SSH, and supports --lim
   expect(wrong.stderr).toMatch(/^wrong\.yml:1:\d+: delegate_to: unknown host 'lb9'/);
 });
 
-it.runIf(userInfo().uid === 0)('takes the realservers group from an inventory, and rejects unknown tags', async () => {
+it('takes the realservers group from an inventory, and rejects unknown tags', { tags: ['root'] }, async () => {
   writeFileSync(join(folder, 'own.ini'), '[realservers]\na ansible_connection=local\n');
   writeFileSync(
     join(folder, 'tagged.yml'),

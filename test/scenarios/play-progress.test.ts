@@ -1,4 +1,6 @@
 /** Tests the live per-host progress of `lvsctl play` in a real terminal. Both hosts are one local sshd. */
+// @module-tag sshd
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -1,6 +1,6 @@
 /** Tests the built `lvsctl play` with playbooks as people write them, and with playbooks past its limits. */
 import { chmodSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { createLvsctlRunner } from './lvsctl-runner.ts';
@@ -9,7 +9,6 @@ import { startOverlayHost } from './overlay-host.ts';
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-subset-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, 'local.ini'), '[web]\nhere ansible_connection=local\n');
-const isRoot = userInfo().uid === 0;
 
 function play(text: string | Buffer, ...args: string[]) {
   writeFileSync(join(folder, 'play.yml'), text);
@@ -73,7 +72,7 @@ it('refuses a vars file that is too large or is not UTF-8', async () => {
   expect(exitCode).toBe(5);
 });
 
-it.runIf(isRoot)('logs in as remote_user, and stays on this machine with connection: local', async () => {
+it('logs in as remote_user, and stays on this machine with connection: local', { tags: ['hosts'] }, async () => {
   const setupScript = 'echo "ops:*:4321:4321::/:/bin/sh" >>"$root/etc/passwd"';
   const remote = await startOverlayHost({ setupScript, config: ['AllowUsers ops'] });
   onTestFinished(() => remote.stop());

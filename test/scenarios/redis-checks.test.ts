@@ -1,5 +1,7 @@
 /** Runs TCP checks, written as in a topology, against real Redis servers: plain, and TLS with client certificates. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are secret references of topologies
+// @module-tag redis-server
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

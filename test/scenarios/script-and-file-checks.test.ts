@@ -42,7 +42,7 @@ async function startServing(checks: string): Promise<void> {
 const SCRIPT = `{ script: [/bin/sh, -c, 'exit "$(cat ${folder}/$LVS_ADDRESS)"'], sets_weight: true, user: nobody }`;
 
 /** Running a script as another user requires root. */
-describe.runIf(process.getuid?.() === 0)('a script check', () => {
+describe('a script check', { tags: ['root'] }, () => {
   it('sets the health and weight of each realserver from the exit code', async () => {
     await startServing(SCRIPT);
     await eventually(() => agent.weights()).toBe('127.0.0.21:80=10 127.0.0.22:80=10');

@@ -2,7 +2,6 @@
  * Tests the shipped playbooks that perform parts of an apply, on hosts that run the real agent. Tests under load are in
  * test/lab.
  */
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from './lvsctl-runner.ts';
@@ -21,7 +20,7 @@ async function expectApplied(path: string): Promise<void> {
   expect(stdout).toMatch(/^Nothing to change$/m);
 }
 
-describe.runIf(userInfo().uid === 0)('the playbook', () => {
+describe('the playbook', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
   });

@@ -1,4 +1,6 @@
 /** Every kind of login against a real sshd, with no setting other than ssh_config. Each test checks the client too. */
+// @module-tag sshd
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';

@@ -1,6 +1,6 @@
 /** Tests how the built lvsctl gets the passwords for sudo and for the login, with a real sshd and sudo. */
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -60,7 +60,7 @@ const PLAY = ['play', 'play.yml'];
 const succeeded = { exitCode: 0, all: expect.stringMatching(/web1 +: ok=1[\s\S]*web2 +: ok=1/) };
 const failed = (exitCode: number, text: string) => ({ exitCode, all: expect.stringContaining(text) });
 
-describe.runIf(userInfo().uid === 0)('passwords', () => {
+describe('passwords', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-passwords-'));
     sshd = await startSshdWithAccounts(folder, ['PasswordAuthentication yes']);

@@ -1,7 +1,9 @@
 /** Counts, in the log of a real sshd and in the calls of a real sudo, how often a rejected login is repeated. */
+// @module-tag sshd
+
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
@@ -111,25 +113,22 @@ it('tries again after a network failure, and explains the answer of an sshd that
   expect(await fail(host)).toMatchObject({ code: 4, hints: [expect.stringContaining('PerSourcePenalties')] });
 });
 
-it.runIf(userInfo().uid === 0)(
-  'sends a wrong sudo password once, whatever is started at the same time or later',
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const sshd = await startSshdWithAccounts(folder, ['LogLevel VERBOSE']);
-    onTestFinished(() => sshd.stop());
-    const connect = createConnect();
-    for (const _ of [1, 2]) {
-      const connection = await connect({ ...sshd.host, user: 'asked', become: 'sudo', becomePassword: 'wrong' });
-      const starts = [
-        connection.runScript([{ name: 'id', text: 'id' }]),
-        connection.open(['id']),
-        connection.open(['id']),
-      ];
-      for (const { reason } of await Promise.allSettled(starts))
-        expect(reason.message).toContain('rejected the password');
-      await connection.close();
-    }
-    expect(sshd.readLog().match(/Starting session/g)).toHaveLength(1);
-  },
-);
+it('sends a wrong sudo password once, whatever is started at the same time or later', { tags: ['hosts'] }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const sshd = await startSshdWithAccounts(folder, ['LogLevel VERBOSE']);
+  onTestFinished(() => sshd.stop());
+  const connect = createConnect();
+  for (const _ of [1, 2]) {
+    const connection = await connect({ ...sshd.host, user: 'asked', become: 'sudo', becomePassword: 'wrong' });
+    const starts = [
+      connection.runScript([{ name: 'id', text: 'id' }]),
+      connection.open(['id']),
+      connection.open(['id']),
+    ];
+    for (const { reason } of await Promise.allSettled(starts))
+      expect(reason.message).toContain('rejected the password');
+    await connection.close();
+  }
+  expect(sshd.readLog().match(/Starting session/g)).toHaveLength(1);
+});

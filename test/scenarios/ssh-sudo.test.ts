@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
@@ -14,7 +14,7 @@ import { PASSWORD, startSshdWithAccounts } from './sudo-accounts.ts';
 let sshd: Sshd;
 let folder: string;
 
-describe.runIf(userInfo().uid === 0)('sudo', () => {
+describe('sudo', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'lvsctl-sudo-'));
     sshd = await startSshdWithAccounts(folder);

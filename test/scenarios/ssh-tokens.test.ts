@@ -2,6 +2,8 @@
  * Logins with a smart card, a FIDO key and Kerberos against a real sshd. The card is SoftHSM, the key is OpenSSH's
  * software authenticator, and the KDC listens on loopback.
  */
+// @module-tag hosts
+
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
 /** The transport against a real OpenSSH server on a loopback port. */
+// @module-tag sshd
+
 import { execFileSync } from 'node:child_process';
 import {
   createReadStream,
@@ -12,7 +14,7 @@ import {
 } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createAgentClient } from '../../src/controller/transport/agent-client/client.ts';
@@ -20,8 +22,6 @@ import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, ResolvedHost } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
 import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
-
-const isRoot = userInfo().uid === 0;
 
 let sshd: Sshd;
 let folder: string;
@@ -533,7 +533,7 @@ describe('files and streams', () => {
     expect(progress.at(-1)).toBe(bytes.length);
   });
 
-  it.runIf(isRoot)('removes the partial file when the disk is full, and names the host and path', async () => {
+  it('removes the partial file when the disk is full, and names the host and path', { tags: ['hosts'] }, async () => {
     const small = join(folder, 'small');
     mkdirSync(small);
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', small]);

@@ -1,7 +1,6 @@
 /** Tests the built `lvsctl top` in a real terminal, over SSH, against two agents with fake kernels. */
 import { randomInt } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
@@ -85,7 +84,7 @@ const VIEWS: Tour = [
   [['7'], IDLE_RUN],
 ];
 
-describe.runIf(userInfo().uid === 0)('lvsctl top', { timeout: 400_000 }, () => {
+describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
   it('shows every view and responds to every key', async () => {
     const play = ['play', writeIdlePlaybook(terminal.folder), ...files.split(' ')];
     await execa(resolve(ROOT, 'bin/lvsctl'), play, { env: { XDG_STATE_HOME: terminal.folder }, stdin: 'ignore' });

@@ -67,20 +67,24 @@ describe('lvsctl export', () => {
   it.each([
     [readFileSync(sample('block-body'), 'utf8'), 'regex "ready\\012"'],
     [AWKWARD, 'path "/a%20b/%C3%BC?$x=!"'],
-  ])('writes text so that keepalived accepts it (%#)', async (text, line) => {
-    const file = write('text.yaml', text);
-    const { stdout } = await lvsctl('export', 'keepalived', file, '--director', 'lb1', '--secrets');
-    expect(stdout).toContain(line);
-    // This machine need not have the account that lvsctl creates for scripts.
-    const conf = join(FOLDER, write('keepalived.conf', `${stdout.replaceAll('lvs-script', 'root')}\n`));
-    const script = 'ip link add eth1 type veth peer name peer && exec keepalived -t -f "$0"';
-    const result = await execa('unshare', ['-rn', 'sh', '-c', script, conf], {
-      all: true,
-      reject: false,
-      timeout: 20_000,
-    });
-    expect([result.exitCode, result.all]).toEqual([0, '']);
-  });
+  ])(
+    'writes text so that keepalived accepts it (%#)',
+    { tags: ['namespaces', 'ip', 'keepalived'] },
+    async (text, line) => {
+      const file = write('text.yaml', text);
+      const { stdout } = await lvsctl('export', 'keepalived', file, '--director', 'lb1', '--secrets');
+      expect(stdout).toContain(line);
+      // This machine need not have the account that lvsctl creates for scripts.
+      const conf = join(FOLDER, write('keepalived.conf', `${stdout.replaceAll('lvs-script', 'root')}\n`));
+      const script = 'ip link add eth1 type veth peer name peer && exec keepalived -t -f "$0"';
+      const result = await execa('unshare', ['-rn', 'sh', '-c', script, conf], {
+        all: true,
+        reject: false,
+        timeout: 20_000,
+      });
+      expect([result.exitCode, result.all]).toEqual([0, '']);
+    },
+  );
 
   it('quotes interface names for keepalived and host names for Ansible', async () => {
     const file = write('names.yaml', GATE.replaceAll('eth1', '"a#b"').replace('web1', 'no'));

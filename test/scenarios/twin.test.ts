@@ -1,7 +1,7 @@
 /** Tests src/agent/native/twin.c, which runs one active and one standby process of a program. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -100,7 +100,7 @@ describe('twin', () => {
     await waitForLog((log) => count(log, 'loaded 1') === 3);
   });
 
-  it.runIf(userInfo().uid === 0)('gives real-time priority to a process only after it has loaded', async () => {
+  it('gives real-time priority to a process only after it has loaded', { tags: ['root'] }, async () => {
     writeProgram(`$(cut -d ' ' -f 40 /proc/$$/stat)`); // rt_priority in proc_pid_stat(5)
     const [program, ...args] = withRealtimePriority([TWIN, join(folder, 'program')]);
     child = spawn(program, args, { stdio: 'ignore' });

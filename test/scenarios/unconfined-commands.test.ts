@@ -25,7 +25,7 @@ function run(text: string, settings: Partial<Program> = {}) {
   return runProgram({ ...program, unconfined: true }, new AbortController().signal);
 }
 
-describe.runIf(process.getuid?.() === 0)('an unconfined command', () => {
+describe('an unconfined command', { tags: ['root'] }, () => {
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'unconfined-'));
     listener = startListener();

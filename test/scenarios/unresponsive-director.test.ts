@@ -3,7 +3,6 @@
  * after the login. Each command must exit, and name lb2.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { LVSCTL } from './lvsctl-process.ts';
@@ -87,7 +86,7 @@ it('leaves out no command', () => {
   expect(new Set([...tested, ...OTHER_COMMANDS])).toEqual(new Set(CATALOGUE.map(({ name }) => name)));
 });
 
-describe.runIf(userInfo().uid === 0)('a cluster', { timeout: 600_000 }, () => {
+describe('a cluster', { tags: ['hosts'], timeout: 600_000 }, () => {
   const signalAgent = (name) =>
     cluster.sh('lb2', `[ ! -e /run/lvs-agent.service.pid ] || kill -${name} "$(cat /run/lvs-agent.service.pid)"`);
 
@@ -105,7 +104,7 @@ describe.runIf(userInfo().uid === 0)('a cluster', { timeout: 600_000 }, () => {
   });
   afterAll(() => cluster?.stop());
 
-  describe.runIf(inject('soak'))('whose connection to lb2 goes silent', () => {
+  describe('whose connection to lb2 goes silent', { skip: !inject('soak') }, () => {
     const pattern = /lb2.*(timed out|connection was lost)/;
 
     beforeAll(async () => {

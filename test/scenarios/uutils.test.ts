@@ -1,4 +1,5 @@
 /** Tests the shell prelude and the module `file` with uutils, the coreutils of Ubuntu 25.10 and later. */
+// @module-tag hosts
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -6,7 +6,11 @@ import { findProblem } from '../../../src/agent/runtime/json-validator.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const files = globSync('inventory/topologies/*.yaml', { cwd: resolve(import.meta.dirname, '../../..') });
-const read = (file: string) => storedConfig(readFileSync(resolve(import.meta.dirname, '../../..', file), 'utf8'));
+/** The controller resolves a secret reference before the agent gets the configuration. */
+const read = (file: string) =>
+  storedConfig(
+    readFileSync(resolve(import.meta.dirname, '../../..', file), 'utf8').replaceAll(/\$\{env:\w+\}/g, 'secret'),
+  );
 
 describe('configuration schema', () => {
   it.each(files.filter((file) => basename(file) !== 'full.yaml'))('accepts %s', (file) => {

@@ -26,7 +26,7 @@ const link = (name: string, target: string): string => {
   return join(folder, name);
 };
 
-describe.runIf(process.getuid?.() === 0)('as root', () => {
+describe('as root', { tags: ['root'] }, () => {
   it('accepts a program that only root can modify, also in a sticky folder and through symlinks', () => {
     expect(findRootScriptProblem([script])).toBeUndefined();
     expect(findRootScriptProblem(['/bin/sh'])).toBeUndefined();

@@ -6,7 +6,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createProgramRunner, createScriptRunner } from '../../../src/agent/runtime/script-runner.ts';
 
 const helper = join(import.meta.dirname, '../../../dist/native', process.arch, 'lvs-run');
-const isRoot = process.getuid?.() === 0;
 const folder = mkdtempSync(join(tmpdir(), 'script-'));
 chmodSync(folder, 0o755);
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -16,7 +15,7 @@ const run = (
   { timeoutMs = 5_000, user = 'nobody', signal = new AbortController().signal } = {},
 ) => createScriptRunner(helper)({ run: argv, user, timeoutMs }, signal);
 
-describe.runIf(isRoot)('a script', () => {
+describe('a script', { tags: ['root'] }, () => {
   beforeAll(() => {
     execFileSync(process.execPath, [join(import.meta.dirname, '../../../bin/build-native.ts')], { stdio: 'ignore' });
   }, 60_000);

@@ -1,8 +1,10 @@
 /** Runs the lock scripts in real shells. ss(8) is faked, because real sockets would require an sshd. */
+// @module-tag dash
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -143,18 +145,15 @@ describe.each([
   });
 });
 
-it.runIf(userInfo().uid === 0).each(['dash', 'bash'])(
-  '%s holds, sweeps and releases the lock on a full disk',
-  (shell) => {
-    const acquire = (token: string) => buildAcquireScript(folder, JSON.stringify({ token, who: 'ann' }));
-    // Each argument runs in a shell of its own, except that the first one stays alive while it runs the second.
-    const script = `mount -t tmpfs -o size=4k none "$1" && head -c 4096 /dev/zero >"$1/fill" || exit
+it.each(['dash', 'bash'])('%s holds, sweeps and releases the lock on a full disk', { tags: ['root'] }, (shell) => {
+  const acquire = (token: string) => buildAcquireScript(folder, JSON.stringify({ token, who: 'ann' }));
+  // Each argument runs in a shell of its own, except that the first one stays alive while it runs the second.
+  const script = `mount -t tmpfs -o size=4k none "$1" && head -c 4096 /dev/zero >"$1/fill" || exit
     ${shell} -uc "$2"'; "$0" -uc "$1"; :' ${shell} "$3"
     ${shell} -uc "$4"; ls "$1"`;
-    const sweepAndRelease = `${acquire('third')}\n${buildInspectScript(folder)}\n${buildReleaseScript(folder, 'third')}`;
-    const args = ['--mount', 'sh', '-c', script, 'sh', root, acquire('first'), acquire('second'), sweepAndRelease];
-    expect(execFileSync('unshare', args, { encoding: 'utf8' })).toBe(
-      'held\n{"token":"first"}\nlives\n{"token":"third"}\nfill\n',
-    );
-  },
-);
+  const sweepAndRelease = `${acquire('third')}\n${buildInspectScript(folder)}\n${buildReleaseScript(folder, 'third')}`;
+  const args = ['--mount', 'sh', '-c', script, 'sh', root, acquire('first'), acquire('second'), sweepAndRelease];
+  expect(execFileSync('unshare', args, { encoding: 'utf8' })).toBe(
+    'held\n{"token":"first"}\nlives\n{"token":"third"}\nfill\n',
+  );
+});

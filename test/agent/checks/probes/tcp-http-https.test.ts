@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
 /** Runs the read-only fact scripts in real shells: dash, and bash in POSIX mode. */
+// @module-tag dash
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { hostname, machine, tmpdir } from 'node:os';
@@ -66,7 +68,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     expect(Object.keys(texts)).not.toContain(join(folder, 'missing'));
   });
 
-  it('reads the network state and tolerates a missing routing table', () => {
+  it('reads the network state and tolerates a missing routing table', { tags: ['ip'] }, () => {
     const baseQuery = { table: 19_542, destinations: [], interfaces: ['lo', 'none0'], ipv6: false };
     const facts = networkFact.parse(run(networkFact.script(baseQuery)));
     expect(facts.addresses).toContainEqual({ device: 'lo', address: '127.0.0.1', prefixLength: 8 });
@@ -84,7 +86,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     }
   });
 
-  it('queries a tunnel device only if it exists', () => {
+  it('queries a tunnel device only if it exists', { tags: ['ip'] }, () => {
     const facts = tunnelsFact.parse(run(tunnelsFact.script({ greDevice: 'none0' })));
     expect(facts.gre).toBeNull();
     expect(run(tunnelsFact.script({ greDevice: 'lo' }))).toContain('LOOPBACK');
@@ -122,7 +124,7 @@ describe.each(SHELLS)('%s', (shell, options) => {
     expect(facts.leftovers).toEqual([join(root, 'releases/cc'), join(root, 'incoming')]);
   });
 
-  it.runIf(process.getuid?.() === 0)('finds path components that non-root users can modify', () => {
+  it('finds path components that non-root users can modify', { tags: ['root'] }, () => {
     const open = join(folder, `open-${shell}`);
     mkdirSync(open);
     const own = join(folder, `own-${shell}`);

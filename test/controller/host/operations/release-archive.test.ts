@@ -20,7 +20,7 @@ function prepare() {
   return { folder, archive };
 }
 
-it.each(['dash', 'bash'])('%s unpacks every file with its content and mode', (shell) => {
+it.each(['dash', 'bash'])('%s unpacks every file with its content and mode', { tags: ['dash'] }, (shell) => {
   const { folder, archive } = prepare();
   execFileSync(shell, ['-c', UNPACK_SCRIPT, archive, folder]);
   for (const { name, mode, content } of ENTRIES) {

@@ -1,3 +1,5 @@
+// @module-tag dash
+
 import {
   existsSync,
   mkdirSync,

@@ -138,11 +138,11 @@ function createAptHost(installed = 'installed 1') {
   return { folder, environment };
 }
 
-it.runIf(existsSync('/usr/bin/apt-get')).each([
+it.each([
   [`package: ${EVERYTHING}`, 'ok', 'installed 1'],
   [`package: ${EVERYTHING}`, 'changed', 'installed 0'],
   ['apt: { upgrade: dist, autoremove: true, purge: true }', 'changed', 'installed 0'],
-])('the real apt-get simulates %s as %s if version %s', async (task, status, installed) => {
+])('the real apt-get simulates %s as %s if version %s', { tags: ['apt-get'] }, async (task, status, installed) => {
   const { environment } = createAptHost(installed);
   execFileSync('apt-get', ['-q', 'update'], { env: { ...process.env, ...environment }, stdio: 'pipe' });
   const text = `- { hosts: all, environment: ${JSON.stringify(environment)}, tasks: [${task}] }`;
@@ -150,7 +150,7 @@ it.runIf(existsSync('/usr/bin/apt-get')).each([
   expect(results[0]?.split(' ').at(-1), String(hosts[0]?.failure)).toBe(status);
 });
 
-describe.runIf(existsSync('/usr/bin/apt-get'))('the real apt-get update', () => {
+describe('the real apt-get update', { tags: ['apt-get', 'python3'] }, () => {
   async function update(environment, task: string) {
     const { hosts } = await play(`- { hosts: all, environment: ${JSON.stringify(environment)}, tasks: [${task}] }`);
     return hosts[0]?.failure;

@@ -50,7 +50,7 @@ it("sysctl keeps one line per key, in Ansible's format", () => {
   expect(readFileSync(sysctl_file, 'utf8')).toBe('# mine\nkernel.b=2\nkernel.new=1\n');
 });
 
-it('package detects which packages are installed', () => {
+it('package detects which packages are installed', { tags: ['apt-get'] }, () => {
   expect(runModule('package', { name: ['dpkg', 'coreutils'] })).toEqual({ changed: false });
   expect(runModule('package', { name: ['dpkg', 'no-such-package'] }, { check: true })).toEqual({ changed: true });
   expect(runModule('package', { name: ['no-such-package'], state: 'absent' })).toEqual({ changed: false });
@@ -73,7 +73,7 @@ async function startServer(): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-describe('uri and wait_for', () => {
+describe('uri and wait_for', { tags: ['curl', 'ip'] }, () => {
   it('encode a list of form fields, and refuse content that would be cut off', async () => {
     const url = `http://${await startServer()}/`;
     const { events } = await play(`- hosts: web

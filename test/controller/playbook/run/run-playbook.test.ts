@@ -206,7 +206,7 @@ describe('a host that fails', () => {
     expect((await play(text, { hosts: [web2, host('db1', ['db'])] })).results).toContain('later db1 changed');
   });
 
-  it('keeps its notified handlers for the next play that defines them', async () => {
+  it('keeps its notified handlers for the next play that defines them', { tags: ['root'] }, async () => {
     const text = (fails: boolean) => `${head()}
     - { name: write, copy: { content: x, dest: "${folder}/conf" }, notify: restart }
     - { name: break, command: "${fails ? 'false' : 'true'}", changed_when: false }

@@ -1,5 +1,4 @@
 /** Tests which connection `remote_user`, `connection` and their variables choose, and the markers of handlers. */
-import { userInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { PlayOptions } from '../../../../src/controller/playbook/run/playbook-run-state.ts';
 import type { HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
@@ -85,7 +84,7 @@ it('gathers the facts again in each play', async () => {
   expect(trips).toEqual(['root: facts', 'root: facts']);
 });
 
-it.runIf(userInfo().uid === 0)('leaves no handler due after a command that changed nothing', async () => {
+it('leaves no handler due after a command that changed nothing', { tags: ['root'] }, async () => {
   const name = `restart ${process.pid}`;
   const text = `- { hosts: web, tasks: [{ command: id, changed_when: false, notify: ${name} }], handlers: [{ name: ${name}, command: id }] }`;
   await play(text);

@@ -29,7 +29,7 @@ describe('quote', () => {
     expect(() => quote('a\0b')).toThrow(UnquotableError);
   });
 
-  it.each(['dash', 'bash'])('round-trips arbitrary text through %s', (shell) => {
+  it.each(['dash', 'bash'])('round-trips arbitrary text through %s', { tags: ['dash'] }, (shell) => {
     const texts = fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), 300).map((text) => text.replaceAll('\0', ''));
     const script = texts.map((text) => `printf '%s\\0' ${quote(text)}`).join('\n');
     const out = execFileSync(shell, { input: script, encoding: 'utf8' });

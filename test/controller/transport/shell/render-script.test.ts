@@ -98,7 +98,7 @@ describe.each(SHELLS)('a script in %s', (shell) => {
 });
 
 describe('a truncated script', () => {
-  it.each(['dash', 'bash'])('is never started by %s, wherever it is cut', (shell) => {
+  it.each(['dash', 'bash'])('is never started by %s, wherever it is cut', { tags: ['dash'] }, (shell) => {
     const text = renderScript([{ name: 'marks', text: 'echo RAN' }], NONCE);
     for (const cut of [text.length - 2, text.length - 10, Math.floor(text.length / 2), 20]) {
       const { stdout } = spawnSync(shell, { input: PRELUDE + text.slice(0, cut), encoding: 'utf8' });

@@ -55,7 +55,7 @@ describe('known_hosts', () => {
     expect(getKeyStatus(text, name)).toBe(expected);
   });
 
-  it('matches host names hashed by ssh-keygen', () => {
+  it('matches host names hashed by ssh-keygen', { tags: ['ssh-keygen'] }, () => {
     const folder = mkdtempSync(join(tmpdir(), 'lvsctl-known-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'known_hosts');
