@@ -1,12 +1,13 @@
 /**
- * `npm run build`: builds the native components and the bundles in dist/. The CLI is split into lazily loaded chunks;
- * each of the agent's two processes is one file. dist/ is not emptied first, so a running lvsctl can still load its
- * chunks. With `--release`, the build fails unless it is complete for both architectures.
+ * `npm run build`: builds the native components, the bundles and the man page in dist/. The CLI is split into lazily
+ * loaded chunks; each of the agent's two processes is one file. dist/ is not emptied first, so a running lvsctl can
+ * still load its chunks. With `--release`, the build fails unless it is complete for both architectures.
  */
 import { chmod, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { buildNative } from './build-native.ts';
+import { renderManPage } from './reference/man-page.ts';
 import { renderNotices } from './third-party-notices.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
@@ -83,6 +84,7 @@ await chmod(resolve(ROOT, 'dist/cli.js'), 0o755);
 await removeStaleChunks(cli.metafile, agent.metafile);
 const inputs = [cli, agent].flatMap(({ metafile }) => Object.keys(metafile.inputs));
 await writeFile(resolve(ROOT, 'dist/THIRD-PARTY-NOTICES.txt'), await renderNotices(ROOT, inputs));
+await writeFile(resolve(ROOT, 'dist/lvsctl.1'), await renderManPage(version));
 for (const message of skipped) console.error(`${isRelease ? 'error' : 'warning'}: ${message}`);
 if (isRelease && skipped.length > 0) process.exitCode = 1;
 

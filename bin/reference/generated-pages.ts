@@ -1,4 +1,4 @@
-/** The generated pages of the manual, by path. test/docs.test.ts fails if a file differs from its generator's output. */
+/** The generated pages of the manual, by path. A test fails if a file differs from its generator's output. */
 import { renderCliPage } from './cli-page.ts';
 import { renderEventsPage } from './events-page.ts';
 import { renderMetricsPage } from './metrics-page.ts';

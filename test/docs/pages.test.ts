@@ -87,9 +87,9 @@ describe('example topologies', () => {
 
 it.each(PAGES)('%s has only kinds of code block that the tests know', (page) => {
   const languages = read(page).match(/(?<=^ *```)\w+/gm) ?? [];
-  expect(languages.filter((name) => !['sh', 'console', 'yaml', 'yml', 'text', 'ts', 'json'].includes(name))).toEqual(
-    [],
-  );
+  expect(
+    languages.filter((name) => !['sh', 'console', 'yaml', 'yml', 'text', 'ts', 'json', 'mermaid'].includes(name)),
+  ).toEqual([]);
 });
 
 describe('links', () => {

@@ -10,7 +10,7 @@ import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { buildClientPrefix, runInLab } from '../../vm-lab/namespace.ts';
 import { getBridgePort } from '../../vm-lab/network.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
-import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
+import { findVipOwners, installFile, lvsctl, sh } from './cluster-commands.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, readNextHops, waitForNextHops } from './scale-out/steps.ts';
 
@@ -36,7 +36,7 @@ listen web
 `;
 
 const onAll = (text, hosts = directors) => Promise.all(hosts.map((host) => sh(lab(), host, text)));
-const install = (host, path, text) => run(lab(), host, ['sh', '-c', `cat >${path} && chmod 755 ${path}`], text);
+const install = (host, path, text) => installFile(lab(), host, path, text);
 const startProxy = (hosts) =>
   onAll(
     'rm -f /run/broken; systemctl reset-failed haproxy; systemctl kill -s CONT haproxy; systemctl start haproxy',

@@ -118,6 +118,10 @@ export async function sh(lab: Lab, host: Host, text: string): Promise<string> {
   return run(lab, host, ['sh', '-c', text]);
 }
 
+export function installFile(lab: Lab, host: Host, path: string, text: string): Promise<string> {
+  return run(lab, host, ['sh', '-c', `cat >${path} && chmod 755 ${path}`], text);
+}
+
 /**
  * Returns the PID of the active VRRP process, or '' if there is none. The unit runs two processes; the active one
  * listens on the link socket.

@@ -1,18 +1,20 @@
 /** Installs lvsctl as a user would, and runs a cluster with the installed program. */
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
-import { join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { installLvsctl, SYSTEM_PATH } from '../install-lvsctl.ts';
 import { TEST_LAB } from './lab-for-tests.ts';
+import { fillIn } from './recipes/fill-in.ts';
 
 const TIMEOUT_MS = 1_800_000;
 
-it.runIf(userInfo().uid === 0).each(['tarball', 'git'] as const)(
-  'lvsctl from a %s source boots the lab, applies dr.yaml and serves',
+it.each(['tarball', 'git'] as const)(
+  'lvsctl from a %s source has a man page, boots the lab, applies the files of init and serves',
+  { tags: ['root'], timeout: TIMEOUT_MS },
   async (source) => {
     const home = await mkdtemp(join(tmpdir(), 'lvsctl-install-'));
     onTestFinished(() => rm(home, { recursive: true, force: true }));
@@ -34,19 +36,17 @@ it.runIf(userInfo().uid === 0).each(['tarball', 'git'] as const)(
       expect(version).toMatch(/^\d+\.\d+\.\d+$/);
     }
 
+    const manual = await execa('man', ['lvsctl'], { env: { PATH: `${dirname(program)}:${SYSTEM_PATH}` } });
+    expect(manual.stdout).toContain('--template');
+
     const lvsctl = (...args: string[]) => execa(program, args, { cwd: home, stdin: 'ignore', timeout: TIMEOUT_MS });
     const name = ['--name', TEST_LAB];
     await lvsctl('lab', 'down', ...name);
     await lvsctl('lab', 'up', ...name);
-    await lvsctl(
-      'apply',
-      join(installed, 'inventory/topologies/dr.yaml'),
-      '-i',
-      getLabPaths(TEST_LAB).inventory,
-      '--yes',
-    );
+    await lvsctl('init');
+    await fillIn(home, getLabPaths(TEST_LAB).inventory);
+    await lvsctl('apply', '--yes');
     const { stdout } = await lvsctl('lab', 'exec', ...name, 'client', '--', 'curl', '-s', 'http://10.77.1.100/');
     expect(stdout).toMatch(/^web[12]$/);
   },
-  TIMEOUT_MS,
 );

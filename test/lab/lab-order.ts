@@ -8,6 +8,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** Each row starts on fresh machines and is independent of the others. The soak boots a lab per row, longest rows first. */
 const ROWS: readonly (readonly string[])[] = [
   ['random-faults'],
+  ['recipes'],
   ['maintain'],
   ['trust'],
   ['suspects'],

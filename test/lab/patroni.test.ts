@@ -2,42 +2,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { sh } from './cluster-commands.ts';
+import { startPatroni } from './databases/patroni.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { eventually, labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, hasDatabases: true });
-const { cli, expectExit, deploy, install, readStatus, printEventsOnFailure } = setUpCluster(lab);
+const { cli, expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const PATRONICTL = 'patronictl -c /etc/patroni/config.yml';
-
-/** The long timeouts are for emulated machines. One etcd serves, on a director, so that its data is not part of the test. */
-const ETCD_SETTINGS = `ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
-ETCD_ADVERTISE_CLIENT_URLS=http://${front('lb2')}:2379
-ETCD_ENABLE_V2=true
-`;
-
-const toPatroniConfig = (name) => ({
-  scope: 'lab',
-  name,
-  restapi: { listen: '0.0.0.0:8008', connect_address: `${front(name)}:8008` },
-  etcd: { host: `${front('lb2')}:2379` },
-  bootstrap: {
-    dcs: {
-      ttl: 90,
-      loop_wait: 5,
-      retry_timeout: 30,
-      postgresql: { parameters: { shared_buffers: '16MB', fsync: 'off' } },
-    },
-    initdb: ['no-sync'],
-    pg_hba: ['host all all 10.77.0.0/16 trust', 'host replication all 10.77.0.0/16 trust'],
-  },
-  postgresql: {
-    listen: '0.0.0.0:5432',
-    connect_address: `${front(name)}:5432`,
-    data_dir: '/var/lib/postgresql/lab',
-    bin_dir: '/usr/lib/postgresql/15/bin',
-    authentication: { superuser: { username: 'postgres' }, replication: { username: 'replicator' } },
-  },
-});
 
 const toService = (port, path) => ({
   listen: `${VIP}:${port}`,
@@ -75,16 +46,7 @@ async function switchOver(from, to) {
   await waitForHealth();
 }
 
-beforeAll(async () => {
-  await install('lb2', '/etc/default/etcd', ETCD_SETTINGS);
-  await sh(lab(), 'lb2', 'systemctl start etcd');
-  for (const host of HOSTS) {
-    await install(host, '/etc/patroni/config.yml', JSON.stringify(toPatroniConfig(host)));
-    await sh(lab(), host, 'systemctl start patroni');
-    const ask = () => tryRun(lab(), 'client', ['curl', '-sf', '-m', '5', `http://${front(host)}:8008/health`]);
-    await eventually(ask, ({ exitCode }) => exitCode === 0, 300_000);
-  }
-}, 900_000);
+beforeAll(() => startPatroni(lab(), 'lb2'), 900_000);
 
 describe('a Patroni cluster', () => {
   it('is healthy before and after a switchover and a maintenance of all hosts', LONG, async () => {

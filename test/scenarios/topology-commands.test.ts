@@ -1,8 +1,9 @@
 /** Tests the stdout, stderr and exit codes of `lvsctl validate`, `schema`, `explain` and `init`. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { TEMPLATES } from '../../src/controller/commands/init/templates.ts';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lvsctl-'));
@@ -85,6 +86,26 @@ describe('lvsctl schema', () => {
 });
 
 describe('lvsctl init', () => {
+  it.each(Object.keys(TEMPLATES))('writes the template %s, which has a recipe and no warning', async (name) => {
+    const created = await lvsctl('init', `templates/${name}`, '--template', name);
+    const topology = join(FOLDER, 'templates', name, 'topology.yaml');
+    expect(await lvsctl('validate', topology)).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(readFileSync(topology, 'utf8')).not.toMatch(/10\.77\.|\blab\b|shop/);
+    const [, page] = /fill in: (.*), section/.exec(created.stderr);
+    expect(readFileSync(page, 'utf8')).toContain(`\n## ${name}\n`);
+  });
+
+  it('lists the templates for an unknown one, and writes nothing', async () => {
+    const { exitCode, stderr } = await lvsctl('init', 'unknown', '--template', 'k8s');
+    expect([exitCode, stderr]).toEqual([5, expect.stringContaining('kubernetes-api')]);
+    expect(existsSync(join(FOLDER, 'unknown'))).toBe(false);
+  });
+
+  it.each(['nat', 'other -t nat'])('warns that `init %s` selects no template', async (args) => {
+    const { exitCode, stderr } = await lvsctl('init', ...args.split(' '));
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('lvsctl init DIR --template nat')]);
+  });
+
   it('writes a valid topology with a complete inventory, and never overwrites it', async () => {
     expect((await lvsctl('init', 'new/cluster')).exitCode).toBe(0);
     const topology = join(FOLDER, 'new/cluster/topology.yaml');

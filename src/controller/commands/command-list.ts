@@ -22,7 +22,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
     commands: [
       {
         name: 'init',
-        summary: 'create an example topology and inventory',
+        summary: 'create a topology and an inventory from a template',
         load: async () => (await import('./init/command.ts')).initCommand(),
       },
       {

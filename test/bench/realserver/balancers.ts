@@ -1,9 +1,9 @@
 /** The programs that the realserver benchmark compares, each with the timing of `lvsctl init` and with its defaults. */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { parse } from 'yaml';
-import { STARTER_TOPOLOGY } from '../../../src/controller/commands/init/starter-files.ts';
+import { TEMPLATES } from '../../../src/controller/commands/init/templates.ts';
 import { run, runScript } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
@@ -19,6 +19,8 @@ export interface Balancer {
   stop(lab: Lab, pools: readonly Pool[]): Promise<unknown>;
 }
 
+const EXAMPLE = new URL(`../../../inventory/topologies/${TEMPLATES.web.example}.yaml`, import.meta.url);
+const STARTER_TOPOLOGY = await readFile(EXAMPLE, 'utf8');
 const [INIT] = storedConfig(STARTER_TOPOLOGY).config.services;
 const SCHEDULER = INIT.scheduler;
 const { retries: RETRIES, rise: RISE, ...TIMES } = INIT.realservers[0].checks[0].timing;

@@ -3,9 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed } from 'vitest';
-import { run } from '../../../vm-lab/exec.ts';
 import { getAddress } from '../../../vm-lab/hosts-and-addresses.ts';
-import { lvsctl } from '../cluster-commands.ts';
+import { installFile, lvsctl } from '../cluster-commands.ts';
 
 export const VIP = '10.77.1.100';
 export const HOSTS = ['web1', 'web2', 'web3'];
@@ -44,7 +43,7 @@ export function setUpCluster(lab) {
     expectExit,
     write,
     deploy: (...given) => write(...given).then(() => expectExit(0, 'apply', '--yes')),
-    install: (host, path, text) => run(lab(), host, ['sh', '-c', `cat >${path} && chmod 755 ${path}`], text),
+    install: (host, path, text) => installFile(lab(), host, path, text),
     readStatus: async () => JSON.parse((await cli('status', '--json')).stdout),
     printEventsOnFailure: () =>
       onTestFailed(async () => console.error((await cli('events', '--since', '3m')).stdout.slice(-9_000))),

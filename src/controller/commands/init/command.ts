@@ -1,41 +1,50 @@
-/** `lvsctl init`: writes a commented example topology and inventory. Never overwrites a file. */
+/** `lvsctl init`: writes a topology and an inventory from a template. Never overwrites a file. */
 
 import { existsSync } from 'node:fs';
-import { mkdir, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { buildTopologyJsonSchema } from '../../../model/config/explain-keys.ts';
+import { findPackageRoot } from '../../cluster/release/package-root.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { quote } from '../../transport/shell/quote.ts';
-import { describeFileError } from '../context/load-topology.ts';
+import { describeFileError, type TopologyOptions } from '../context/load-topology.ts';
 import { createYesOption } from '../context/yes-option.ts';
-import { STARTER_INVENTORY, STARTER_TOPOLOGY } from './starter-files.ts';
+import { renderStarterInventory, renderStarterTopology, SCHEMA_FILE } from './starter-files.ts';
+import { TEMPLATES, type Template, type TemplateName } from './templates.ts';
 
-const SCHEMA_FILE = 'topology.schema.json';
+type StarterFile = readonly [name: string, content: string];
 
-const FILES: readonly (readonly [name: string, content: string])[] = [
-  ['topology.yaml', STARTER_TOPOLOGY],
-  ['inventory.yaml', STARTER_INVENTORY],
-  [SCHEMA_FILE, `${JSON.stringify(buildTopologyJsonSchema(), null, 2)}\n`],
-];
+const HELP = `
+Templates (docs/recipes.md says what to fill in, and how to test a failure):
+${Object.entries(TEMPLATES)
+  .map(([name, { purpose }]) => `  ${name.padEnd(16)}${purpose}`)
+  .join('\n')}
+
+Examples:
+  lvsctl init my-cluster && lvsctl validate my-cluster/topology.yaml
+  lvsctl init my-database --template postgres`;
 
 export function initCommand(): Command {
   return new Command('init')
     .description(
-      'Creates a commented example topology.yaml, an inventory.yaml and a schema for editors. Never overwrites a file.',
+      'Creates a commented topology.yaml from a template, an inventory.yaml and a schema for editors. Never overwrites a file.',
     )
     .argument('[dir]', 'the folder in which to create the files; a missing folder is created', '.')
+    .addOption(new Option('--template <name>', 'the kind of cluster').choices(Object.keys(TEMPLATES)).default('web'))
     .addOption(createYesOption())
-    .addHelpText('after', '\nExample:\n  lvsctl init my-cluster && lvsctl validate my-cluster/topology.yaml')
+    .addHelpText('after', HELP)
     .action(init);
 }
 
-async function init(dir: string, _options: unknown, command: Command): Promise<void> {
-  const output = createOutput(command.optsWithGlobals());
+async function init(dir: string, { template }: { template: TemplateName }, command: Command): Promise<void> {
+  const globals = command.optsWithGlobals<TopologyOptions>();
+  const output = createOutput(globals);
+  const rendered = await renderFiles(TEMPLATES[template]);
   // The user may already have written the schema with `lvsctl schema`.
-  const files = FILES.filter(([name]) => name !== SCHEMA_FILE || !existsSync(join(dir, name)));
+  const files = rendered.filter(([name]) => name !== SCHEMA_FILE || !existsSync(join(dir, name)));
   const paths = files.map(([name]) => join(dir, name));
   for (const path of paths) {
     if (existsSync(path))
@@ -48,14 +57,31 @@ async function init(dir: string, _options: unknown, command: Command): Promise<v
   });
   output.document({ files: paths });
   output.text(paths.map((path) => `wrote ${path}`).join('\n'));
-  output.note(`next: enter your own addresses, then run lvsctl validate ${quote(join(dir, 'topology.yaml'))}`);
+  // `init nat` and `init -t nat` are valid, but select no template.
+  const meant = Object.keys(TEMPLATES).find((name) => name !== template && [dir, globals.topology].includes(name));
+  if (meant !== undefined && command.getOptionValueSource('template') === 'default')
+    output.warn(
+      `these files are from the template ${template}; for ${meant}, run: lvsctl init DIR --template ${meant}`,
+    );
+  output.note(`what to fill in: ${join(findPackageRoot(), 'docs/recipes.md')}, section "${template}"`);
+  output.note(`next: edit both YAML files, then run lvsctl validate ${quote(join(dir, 'topology.yaml'))}`);
+}
+
+async function renderFiles(template: Template): Promise<StarterFile[]> {
+  const example = await readFile(join(findPackageRoot(), 'inventory/topologies', `${template.example}.yaml`), 'utf8');
+  const topology = renderStarterTopology(template, example);
+  return [
+    ['topology.yaml', topology],
+    ['inventory.yaml', renderStarterInventory(topology)],
+    [SCHEMA_FILE, `${JSON.stringify(buildTopologyJsonSchema(), null, 2)}\n`],
+  ];
 }
 
 /**
  * Writes either all files or none. The `wx` flag prevents overwriting a file
  * that was created after the caller checked for existing files.
  */
-async function writeStarterFiles(dir: string, files: typeof FILES): Promise<void> {
+async function writeStarterFiles(dir: string, files: readonly StarterFile[]): Promise<void> {
   await mkdir(dir, { recursive: true });
   const written: string[] = [];
   try {

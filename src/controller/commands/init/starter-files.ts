@@ -1,44 +1,55 @@
-/** The files that `lvsctl init` writes. They are short, and valid without changes. */
+/** Turns an example topology for the lab into the files that `lvsctl init` writes. They are valid without changes. */
+import { loadTopology } from '../../../model/config/load-topology.ts';
+import type { Template } from './templates.ts';
 
-export const STARTER_TOPOLOGY = `# yaml-language-server: $schema=topology.schema.json
-# The topology of one Linux Virtual Server cluster. \`lvsctl explain KEY\` describes any key and its default.
+export const SCHEMA_FILE = 'topology.schema.json';
+
+/** The addresses are reserved for documentation (RFC 5737), so a file that was not edited reaches no real host. */
+const PLACEHOLDERS: readonly (readonly [inLab: string, inTemplate: string])[] = [
+  ['10.77.1.', '192.0.2.'],
+  ['10.77.2.', '198.51.100.'],
+  ['10.77.9.', '203.0.113.'],
+  ['eth1', 'eth0'],
+  ['eth2', 'eth1'],
+  ['/index.html', '/'],
+];
+
+const SECTION_COMMENTS: Readonly<Record<string, string>> = {
+  directors: "The hosts that hold the virtual IP addresses (VIPs). `dip` has each host's interfaces and own addresses.",
+  realservers: "The backend servers. `rip` is the server's own address. A higher `weight` brings more connections.",
+  scripts: 'Commands that test the application on each director. Exit code 0 means that it works.',
+  vrrp: 'The VIPs, which move between the directors. Each `vrid` (1 to 255) must be unique on its network.',
+  sync_groups: 'These instances are always MASTER on the same director.',
+  bgp: "The directors' AS number, their router, and a VIP outside their networks.",
+  sync: 'The directors copy their connections to each other on this interface, by multicast.',
+  check_defaults: 'The timing of all health checks.',
+  services: '`listen` is a VIP and a port. A realserver that fails the checks gets no new connections.',
+};
+
+export function renderStarterTopology({ purpose, hostPrefix = 'web' }: Template, example: string): string {
+  const sections = PLACEHOLDERS.reduce((text, [from, to]) => text.replaceAll(from, to), example)
+    .replace(/^(#.*\n)*cluster:.*\n/, '')
+    .replaceAll(/\bweb(?=\d)/g, hostPrefix)
+    .replaceAll(/^\w+(?=:)/gm, (key) => (key in SECTION_COMMENTS ? `# ${SECTION_COMMENTS[key]}\n${key}` : key));
+  return `# yaml-language-server: $schema=${SCHEMA_FILE}
+# A topology for ${purpose}.
+# Replace the addresses and interfaces with your own. \`lvsctl explain KEY\` describes any key and its default.
 # \`lvsctl validate\` checks this file, \`lvsctl plan\` shows the changes, and \`lvsctl apply\` applies them.
 cluster: my-cluster
 
 # The inventory contains the SSH addresses and users of the hosts.
 inventory: inventory.yaml
+${sections}`;
+}
 
-directors:                                # the load balancers, which hold the virtual IP addresses (VIPs)
-  lb1: { dip: { eth0: 192.0.2.11 } }      # the director's own address on each interface
-  lb2: { dip: { eth0: 192.0.2.12 } }
-
-realservers:                              # the backend servers
-  web1: { rip: 192.0.2.21 }
-  web2: { rip: 192.0.2.22, weight: 2 }    # gets twice as many connections as web1
-
-vrrp:
-  public:
-    vrid: 51                              # 1 to 255; must be unique on this network
-    vips: [192.0.2.100]                   # the address that clients connect to
-    prefer: [lb1, lb2]                    # MASTER order at a cold start; a running MASTER is not preempted
-    # advert_interval: 1s                 # failover takes about three intervals
-
-check_defaults:
-  interval: 1s                            # default: 5s
-  suspect: true                           # one failed or late probe stops new connections until the next one passes
-
-services:
-  http:
-    listen: 192.0.2.100:80
-    mode: dr                              # dr (same network, replies go directly to clients), nat or tun
-    scheduler: wrr                        # default: wlc
-    # persistence: 10m                    # keeps a client on the same realserver for this long
-    checks:
-      - { http: /, status: 200 }          # a realserver that fails this check gets no new connections
-      # - { http: /, via: vip }           # checks through IPVS like a client; detects a VIP missing on the realserver
-`;
-
-export const STARTER_INVENTORY = `# An Ansible YAML inventory. It provides the SSH settings for the topology's hosts of the same name.
+export function renderStarterInventory(topology: string): string {
+  const loaded = loadTopology(topology, 'topology.yaml');
+  if ('problems' in loaded) throw new Error(`the template is not valid: ${loaded.problems[0]?.message}`);
+  const groups = Object.entries({
+    directors: loaded.config.directors.map(({ name, dips }) => renderHost(name, dips[0]?.address)),
+    realservers: loaded.config.realservers.map(({ name, rips }) => renderHost(name, rips[0])),
+  }).filter(([, hosts]) => hosts.length > 0);
+  return `# An Ansible YAML inventory. It provides the SSH settings for the topology's hosts of the same name.
 # lvsctl also reads ~/.ssh/config and verifies host keys against known_hosts.
 all:
   vars:
@@ -46,12 +57,9 @@ all:
     # ansible_private_key_file: ~/.ssh/id_ed25519
     # ansible_ssh_common_args: -o ProxyJump=bastion.example.com
   children:
-    directors:
-      hosts:
-        lb1: { ansible_host: 192.0.2.11 }
-        lb2: { ansible_host: 192.0.2.12 }
-    realservers:
-      hosts:
-        web1: { ansible_host: 192.0.2.21 }
-        web2: { ansible_host: 192.0.2.22 }
-`;
+${groups.map(([group, hosts]) => `    ${group}:\n      hosts:\n${hosts.join('')}`).join('')}`;
+}
+
+function renderHost(name: string, address: string = name): string {
+  return `        ${name}: { ansible_host: ${address} }\n`;
+}

@@ -1,0 +1,47 @@
+/** Starts Debian's Patroni and PostgreSQL on the realservers. web1 becomes the primary. */
+import { tryRun } from '../../../vm-lab/exec.ts';
+import { installFile, sh } from '../cluster-commands.ts';
+import { eventually } from '../eventually.ts';
+import { front, HOSTS } from './steps.ts';
+
+const toEtcdSettings = (etcd) => `ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
+ETCD_ADVERTISE_CLIENT_URLS=http://${front(etcd)}:2379
+ETCD_ENABLE_V2=true
+`;
+
+/** The long timeouts are for emulated machines. */
+const toPatroniConfig = (name, etcd) => ({
+  scope: 'lab',
+  name,
+  restapi: { listen: '0.0.0.0:8008', connect_address: `${front(name)}:8008` },
+  etcd: { host: `${front(etcd)}:2379` },
+  bootstrap: {
+    dcs: {
+      ttl: 90,
+      loop_wait: 5,
+      retry_timeout: 30,
+      postgresql: { parameters: { shared_buffers: '16MB', fsync: 'off' } },
+    },
+    initdb: ['no-sync'],
+    pg_hba: ['host all all 10.77.0.0/16 trust', 'host replication all 10.77.0.0/16 trust'],
+  },
+  postgresql: {
+    listen: '0.0.0.0:5432',
+    connect_address: `${front(name)}:5432`,
+    data_dir: '/var/lib/postgresql/lab',
+    bin_dir: '/usr/lib/postgresql/15/bin',
+    authentication: { superuser: { username: 'postgres' }, replication: { username: 'replicator' } },
+  },
+});
+
+/** One etcd serves, on a machine that the test leaves running. */
+export async function startPatroni(lab, etcd) {
+  await installFile(lab, etcd, '/etc/default/etcd', toEtcdSettings(etcd));
+  await sh(lab, etcd, 'systemctl start etcd');
+  for (const host of HOSTS) {
+    await installFile(lab, host, '/etc/patroni/config.yml', JSON.stringify(toPatroniConfig(host, etcd)));
+    await sh(lab, host, 'systemctl start patroni');
+    const ask = () => tryRun(lab, 'client', ['curl', '-sf', '-m', '5', `http://${front(host)}:8008/health`]);
+    await eventually(ask, ({ exitCode }) => exitCode === 0, 300_000);
+  }
+}

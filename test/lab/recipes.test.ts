@@ -1,0 +1,183 @@
+/**
+ * Applies each template of `lvsctl init`, and runs the two failure tests of its recipe. The applications are Debian's,
+ * except that nginx plays the Kubernetes API server, and a small program plays the cloud provider.
+ */
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
+import { buildClientPrefix } from '../../vm-lab/namespace.ts';
+import { SILENT_PROGRESS } from '../../vm-lab/progress.ts';
+import { installFile, sh } from './cluster-commands.ts';
+import { startPatroni } from './databases/patroni.ts';
+import { HOSTS, LONG } from './databases/steps.ts';
+import { API_TOKEN, setUpRecipe } from './recipes/steps.ts';
+import { DIRECTORS, waitForNextHops } from './scale-out/steps.ts';
+
+const PAIR = ['lb1', 'lb2'];
+const FOUR = { machines: [...PAIR, 'web1', 'web2'] };
+
+describe('web', () => {
+  const recipe = setUpRecipe('web', FOUR);
+
+  it('serves without a realserver, and without the MASTER', LONG, async () => {
+    await recipe.apply();
+    expect(await recipe.ask()).toBe('web1,web2');
+    await recipe.fault();
+    await recipe.waitFor('web2');
+    await recipe.repair();
+    await recipe.losePower('lb1', 'web1,web2');
+  });
+});
+
+describe('nat', () => {
+  const recipe = setUpRecipe('nat', FOUR);
+
+  it('moves a persistent client to the other realserver, and serves without the MASTER', LONG, async () => {
+    await recipe.apply();
+    const first = await recipe.ask();
+    expect(first).toMatch(/^web[12]$/);
+    await recipe.fault(first);
+    const second = await recipe.waitFor(first === 'web1' ? 'web2' : 'web1');
+    await recipe.repair(first);
+    expect(await recipe.ask()).toBe(second);
+    // The BACKUP still has the client's first realserver: see "Failovers" in docs/limitations.md.
+    await recipe.losePower('lb1', 'web[12]');
+  });
+});
+
+describe('proxy-pair', () => {
+  const recipe = setUpRecipe('proxy-pair', { machines: PAIR });
+
+  it('follows the HAProxy that runs', LONG, async () => {
+    for (const host of PAIR) {
+      const site = `frontend site\n  bind :80\n  http-request return content-type text/plain string "${host} "\n`;
+      const config = `defaults\n  mode http\n  timeout client 60s\n${recipe.settings}${site}`;
+      await installFile(recipe.lab(), host, '/etc/haproxy/haproxy.cfg', config);
+      await sh(recipe.lab(), host, 'systemctl -q mask --now nginx && systemctl -q enable --now haproxy');
+    }
+    await recipe.apply();
+    expect(await recipe.ask()).toBe('lb1');
+    await recipe.fault();
+    await recipe.waitFor('lb2');
+    await recipe.repair();
+    await recipe.losePower('lb2', 'lb1');
+  });
+});
+
+describe('kubernetes-api', () => {
+  const recipe = setUpRecipe('kubernetes-api');
+  const MANIFESTS = '/etc/kubernetes/manifests';
+  const SERVER = `server {
+  listen 6443 ssl;
+  ssl_certificate /etc/nginx/lab.crt;
+  ssl_certificate_key /etc/nginx/lab.key;
+  location = /readyz { return 200 "$hostname\\n"; }
+}
+`;
+  /** Like the kubelet, a path unit runs the server only while its manifest exists. */
+  async function startApiServer(host) {
+    await installFile(recipe.lab(), host, '/root/kube-apiserver.yaml', SERVER);
+    const script = `mkdir -p ${MANIFESTS}
+echo 'include ${MANIFESTS}/*;' >/etc/nginx/conf.d/api.conf
+systemd-run -q --path-property=PathChanged=${MANIFESTS} systemctl restart nginx
+mv /root/kube-apiserver.yaml ${MANIFESTS}`;
+    await sh(recipe.lab(), host, script);
+  }
+
+  it('applies before a server runs, and also serves the control plane nodes', LONG, async () => {
+    expect(await recipe.apply()).toMatch(/warning/);
+    await startApiServer('web1');
+    // `kubeadm init` reaches its own server through the VIP, and `kubeadm join` reaches another one.
+    for (const node of ['web1', 'web2']) await recipe.waitFor('web1', () => recipe.ask(undefined, node));
+    await Promise.all(['web2', 'web3'].map(startApiServer));
+    await recipe.waitFor('web1,web2,web3');
+    await recipe.fault();
+    await recipe.waitFor('web2,web3');
+    await recipe.repair();
+    await recipe.losePower('lb1', 'web1,web2,web3');
+  });
+});
+
+describe('postgres', () => {
+  // lb3 is outside the cluster. It runs etcd and the client.
+  const recipe = setUpRecipe('postgres', { hasDatabases: true, scaleOut: true });
+  const hostname = `-c "select pg_read_file('/proc/sys/kernel/hostname')"`;
+  const ask = () =>
+    recipe.ask(`PGCONNECT_TIMEOUT=5 /usr/lib/postgresql/15/bin/${recipe.request} -At ${hostname}`, 'lb3');
+
+  it('follows the primary that Patroni promotes', LONG, async () => {
+    await startPatroni(recipe.lab(), 'lb3');
+    await recipe.apply();
+    expect(await ask()).toBe('f,web1');
+    await recipe.fault();
+    const promoted = await recipe.waitFor('f,web[23]', ask);
+    await recipe.repair();
+    await recipe.losePower('lb1', promoted, ask);
+  });
+});
+
+describe('dns', () => {
+  const recipe = setUpRecipe('dns', FOUR);
+  const askBy = (protocol) => recipe.ask(`${recipe.request} TXT +short +tries=1 +timeout=1 ${protocol}`);
+  const ask = async () => `${await askBy('+notcp')} ${await askBy('+tcp')}`;
+
+  it('answers from Unbound over UDP and TCP', LONG, async () => {
+    await ensureHostPackages(SILENT_PROGRESS, { dig: 'bind9-dnsutils' });
+    for (const host of ['web1', 'web2']) {
+      const zone = `local-zone: "." static\n  local-data: 'example.com. TXT "${host}"'`;
+      const config = `${recipe.settings}  access-control: 10.77.0.0/16 allow\n  ${zone}\n`;
+      await installFile(recipe.lab(), host, '/etc/unbound/unbound.conf', config);
+      await sh(recipe.lab(), host, 'systemctl start unbound');
+    }
+    await recipe.apply();
+    expect(await ask()).not.toContain('failed');
+    // wlc counts a probe of the other director as open until its end is synced.
+    await recipe.waitFor('web1,web2 web1,web2', ask);
+    await recipe.fault();
+    await recipe.waitFor('web2 web2', ask);
+    await recipe.repair();
+    await recipe.losePower('lb1', 'web1,web2 web1,web2', ask);
+  });
+});
+
+describe('cloud-address', () => {
+  const recipe = setUpRecipe('cloud-address', { machines: PAIR });
+  const CALL = `printf 'Authorization: Bearer %s' "$API_TOKEN" | curl -fsS -H @- http://10.77.1.254:8800`;
+  const COMMANDS = {
+    'attach-address': `${CALL}/$LVS_DIRECTOR -X PUT`,
+    'has-address': `owner=$(${CALL}/) || exit 2; [ "$owner" = "$LVS_DIRECTOR" ]`,
+  };
+
+  it('moves the address at the provider', LONG, async () => {
+    const program = [process.execPath, join(import.meta.dirname, 'applications/provider-program.ts')];
+    const [file, ...args] = [...buildClientPrefix(recipe.lab().namespace), ...program, '10.77.9.100', '8800'];
+    const provider = execa(file, args, { env: { API_TOKEN }, reject: false, stderr: 'inherit' });
+    onTestFinished(() => void provider.kill());
+    for (const host of PAIR)
+      for (const [name, text] of Object.entries(COMMANDS))
+        await installFile(recipe.lab(), host, `/usr/local/bin/${name}`, `#!/bin/sh\n${text}\n`);
+    await recipe.apply();
+    expect(await recipe.ask()).toBe('lb1');
+    await recipe.fault();
+    await recipe.waitFor('lb2');
+    await recipe.repair();
+    await recipe.losePower('lb2', 'lb1');
+  });
+});
+
+describe('bgp', () => {
+  const recipe = setUpRecipe('bgp', { scaleOut: true });
+
+  it('serves without the BIRD of a director, and without a director', LONG, async () => {
+    await recipe.apply();
+    await waitForNextHops(recipe.lab(), DIRECTORS);
+    expect(await recipe.ask()).toMatch(/^web/);
+    await recipe.fault();
+    await waitForNextHops(recipe.lab(), ['lb2', 'lb3']);
+    await recipe.waitFor(HOSTS.join());
+    await recipe.repair();
+    await waitForNextHops(recipe.lab(), DIRECTORS);
+    await recipe.losePower('lb2', HOSTS.join());
+  });
+});
