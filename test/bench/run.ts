@@ -27,7 +27,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
 };
 
 /** The benchmarks that can measure an earlier release instead of this tree. */
-const WITH_RELEASE = ['apply', 'checks', 'forwarding', 'hypervisor', 'ipvs', 'memory'];
+const WITH_RELEASE = ['apply', 'checks', 'first-apply', 'forwarding', 'hypervisor', 'ipvs', 'memory'];
 
 const [name = '', ...args] = process.argv.slice(2);
 const bench = BENCHES[name];

@@ -11,6 +11,7 @@ import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
+import { PRINTED_PROGRESS } from '../../../vm-lab/progress.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
@@ -94,9 +95,8 @@ function printLine(label: string, ms: number, note = ''): void {
 export async function benchApply(args: readonly string[]): Promise<void> {
   const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const paths = getLabPaths('bench');
-  const printProgress = (subject: string, label: string) => console.error(`${subject}: ${label}`);
   const packages = numbers.ansible === 0 ? {} : { [POSIX_COLLECTION]: 'ansible' };
-  await ensureHostPackages({ update: printProgress, done: printProgress }, packages);
+  await ensureHostPackages(PRINTED_PROGRESS, packages);
   await buildThisTree();
   await stopLab(paths);
   await startLab(paths, { profile: 'default' });

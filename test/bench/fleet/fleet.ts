@@ -6,6 +6,7 @@
 
 import { resolve } from 'node:path';
 import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
+import { PRINTED_PROGRESS } from '../../../vm-lab/progress.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber, median } from '../statistics.ts';
@@ -38,8 +39,7 @@ interface Row {
 
 export async function benchFleet(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  const printProgress = (subject: string, what: string) => console.error(`${subject}: ${what}`);
-  await ensureHostPackages({ update: printProgress, done: printProgress }, { 'ansible-playbook': 'ansible-core' });
+  await ensureHostPackages(PRINTED_PROGRESS, { 'ansible-playbook': 'ansible-core' });
   await buildThisTree();
   const peer = Math.min(numbers.peer, numbers.hosts);
   const sizes = new Set([...[10, 3, 1].map((share) => Math.ceil(numbers.hosts / share)), peer]);
@@ -49,7 +49,7 @@ export async function benchFleet(args: readonly string[]): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => void fleet.stop().finally(() => process.exit(130)));
   try {
-    printProgress('hosts', `starting ${numbers.hosts}`);
+    PRINTED_PROGRESS.update('hosts', `starting ${numbers.hosts}`);
     await fleet.start(numbers.hosts);
     const rows: Row[] = [];
     for (const hosts of sizes) rows.push(...(await measureLvsctl(fleet, hosts, numbers.rounds)));
