@@ -47,6 +47,8 @@ export const TEST_PACKAGES = listRequirements({
   man: 'man-db',
   ps: 'procps',
   python3: 'python3',
+  systemctl: 'systemd',
+  '/etc/services': 'netbase',
 });
 
 /** Maps every tag to the reasons why this machine does not meet it. */
