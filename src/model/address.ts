@@ -157,3 +157,6 @@ export function parseAddressRange(text: string): AddressRange | undefined {
   if (end !== undefined) return { first, last };
   return { network: first, prefixLength: length === undefined ? getHostPrefix(first) : Number(length) };
 }
+
+/** IANA's numbers. On a host without /etc/protocols, `ip` and `nft` use these instead of the names. */
+export const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, sctp: 132 } as const;

@@ -20,7 +20,7 @@ const { config } = storedConfig(
   readFileSync(new URL('../lab/situations/data-path/base.yaml', import.meta.url), 'utf8'),
 );
 const ROUTER = 'ip route add default via 10.77.1.254';
-const NAT_RULE = 'from 10.77.2.23 ipproto tcp sport 80 lookup 7';
+const NAT_RULE = 'from 10.77.2.23 ipproto 6 sport 80 lookup 7';
 const SETUP = {
   lb1: `up eth1 10.77.1.11; up eth2 10.77.2.11; ${ROUTER}; sysctl -qw net.ipv4.ip_forward=1
     ip addr add 10.77.1.100/32 dev eth1; ip addr add 10.77.1.101/32 dev eth1; ip addr add 10.77.2.1/32 dev eth2`,
@@ -34,8 +34,12 @@ const UP =
 const MANAGEMENT_DEFAULT = `${UP}; up eth0 10.0.0.5; ip route replace default via 10.0.0.1`;
 
 const pids = new Map();
+/** Like a minimal installation, the hosts do not know the names of protocols. */
+const HIDE_NAMES = '[ ! -e /etc/protocols ] || mount --bind /dev/null /etc/protocols\n';
 const on = (host, script) =>
-  execFileSync('nsenter', ['-t', pids.get(host), '-n', 'sh', '-c', script], { encoding: 'utf8' });
+  execFileSync('nsenter', ['-t', pids.get(host), '-n', 'unshare', '-m', 'sh', '-c', HIDE_NAMES + script], {
+    encoding: 'utf8',
+  });
 
 beforeEach(async () => {
   for (const [host, setup] of Object.entries(SETUP)) {

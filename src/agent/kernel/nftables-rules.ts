@@ -3,7 +3,7 @@
  * table` (libnftables-json(5)). Does no I/O.
  */
 
-import { formatPorts, getFamily, type Ports, parseAddress } from '../../model/address.ts';
+import { formatPorts, getFamily, type Ports, PROTOCOL_NUMBERS, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
 export const NFT_TABLE = ['inet', 'lvs_agent'] as const;
@@ -128,8 +128,10 @@ function toMarkRule(destination: unknown, ports: unknown, mangle: unknown): Mark
   const isMark = getField(mangle, 'mangle', 'key', 'meta', 'key') === 'mark';
   const range = parsePorts(getMatchedValue(ports, 'dport'));
   const anyPort = getField(ports, 'match', 'left', 'meta', 'key') === 'l4proto';
-  const name = anyPort ? getField(ports, 'match', 'right') : getField(ports, 'match', 'left', 'payload', 'protocol');
-  const protocol = (['tcp', 'udp', 'sctp'] as const).find((candidate) => candidate === name);
+  const listed = anyPort ? getField(ports, 'match', 'right') : getField(ports, 'match', 'left', 'payload', 'protocol');
+  const protocol = (['tcp', 'udp', 'sctp'] as const).find(
+    (name) => listed === name || listed === PROTOCOL_NUMBERS[name],
+  );
   if (parsed === undefined || protocol === undefined || typeof mark !== 'number' || !isMark) return undefined;
   if (!anyPort && range === undefined) return undefined;
   return { address: parsed, protocol, port: 0, ...range, mark };

@@ -3,7 +3,14 @@
  * net/netfilter/ipvs/ip_vs_ctl.c). Addresses, ports and the IPv4 netmask are in network byte order; everything else is
  * in host order.
  */
-import { type Address, addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
+import {
+  type Address,
+  addressFromBytes,
+  addressToBytes,
+  type Family,
+  getFamily,
+  PROTOCOL_NUMBERS,
+} from '../../model/address.ts';
 import { MalformedError, Writer } from './byte-cursor.ts';
 import { decodeGeneric } from './genetlink.ts';
 import {
@@ -43,7 +50,6 @@ const TUNNEL_CHECKSUMS: readonly Tunnel['checksum'][] = ['none', 'full', 'remote
 /** The size of union nf_inet_addr. An IPv4 address uses the first four bytes, followed by zeros. */
 const INET_ADDRESS_BYTES = 16;
 
-const PROTOCOLS = { tcp: 6, udp: 17, sctp: 132 } as const;
 const FAMILIES = { 4: 2, 6: 10 } as const;
 
 /** Encodes a change to the IPVS table as a generic netlink payload. */
@@ -83,7 +89,7 @@ function putIdentity(out: AttributeWriter, id: ServiceId): void {
     return;
   }
   out
-    .u16(SERVICE_ATTR.protocol, PROTOCOLS[id.protocol])
+    .u16(SERVICE_ATTR.protocol, PROTOCOL_NUMBERS[id.protocol])
     .raw(SERVICE_ATTR.address, addressToBytes(id.address), INET_ADDRESS_BYTES)
     .u16Network(SERVICE_ATTR.port, id.port);
 }
@@ -251,6 +257,6 @@ function decodeFamily(number: number): Family {
 }
 
 function decodeProtocol(number: number): 'tcp' | 'udp' | 'sctp' {
-  for (const protocol of ['tcp', 'udp', 'sctp'] as const) if (PROTOCOLS[protocol] === number) return protocol;
+  for (const protocol of ['tcp', 'udp', 'sctp'] as const) if (PROTOCOL_NUMBERS[protocol] === number) return protocol;
   throw new MalformedError(`IPVS service has unknown protocol ${number}`);
 }

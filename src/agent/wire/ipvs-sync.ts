@@ -8,6 +8,7 @@
  *  mark (32) | timeout in seconds (32) | addresses: client, virtual, destination | options
  * ```
  */
+import { PROTOCOL_NUMBERS } from '../../model/address.ts';
 import { type ConnectionEntry, type ConnectionId, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { Reader, Writer } from './byte-cursor.ts';
 
@@ -40,8 +41,8 @@ const VERSION = 1;
 const HEADER_LENGTH = 8;
 const IPV4 = { type: 0, size: 36, addressLength: 8 } as const;
 const IPV6 = { type: 1, size: 72, addressLength: 39 } as const;
-const PROTOCOL_NUMBERS: Readonly<Record<string, number>> = { ip: 0, tcp: 6, udp: 17, sctp: 132 };
-const PROTOCOL_NAMES = new Map(Object.entries(PROTOCOL_NUMBERS).map(([name, number]) => [number, name]));
+const PROTOCOLS: Readonly<Record<string, number>> = { ip: 0, ...PROTOCOL_NUMBERS };
+const PROTOCOL_NAMES = new Map(Object.entries(PROTOCOLS).map(([name, number]) => [number, name]));
 /** The IPVS state of a closed TCP connection (IP_VS_TCP_S_CLOSE). */
 const CLOSED = 6;
 /**
@@ -91,7 +92,7 @@ function writeHeader(syncId: number, count: number, entrySize: number): Writer {
 }
 
 function writeEntry(writer: Writer, type: number, size: number, entry: SyncEntry): void {
-  const protocol = PROTOCOL_NUMBERS[entry.protocol] ?? 0;
+  const protocol = PROTOCOLS[entry.protocol] ?? 0;
   writer.u8(type).u8(protocol).u16(size).u32(entry.flags).u16(entry.state);
   writer.u16(entry.clientPort).u16(entry.virtualPort).u16(entry.destinationPort);
   writer.u32(entry.mark).u32(entry.timeoutSeconds);

@@ -170,3 +170,14 @@ describe('comparing rules', () => {
     expect(areSameRules([any, web], [web, any])).toBe(false);
   });
 });
+
+it('reads a rule for all ports as nft lists it on a host without /etc/protocols', () => {
+  const expr = [
+    { match: { op: '==', left: { payload: { protocol: 'ip', field: 'daddr' } }, right: '10.0.0.1' } },
+    { match: { op: '==', left: { meta: { key: 'l4proto' } }, right: 17 } },
+    { mangle: { key: { meta: { key: 'mark' } }, value: 5 } },
+  ];
+  expect(parseNftRules(JSON.stringify({ nftables: [{ rule: { expr } }] }))).toEqual([
+    { address: '10.0.0.1', protocol: 'udp', port: 0, mark: 5 },
+  ]);
+});

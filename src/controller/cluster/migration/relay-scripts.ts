@@ -6,7 +6,7 @@
  * either half of that, so these scripts set up both halves for a few seconds. Each first schedules its own removal with
  * a systemd timer, so nothing stays behind if lvsctl is killed.
  */
-import { type Address, type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
+import { type Address, type Family, formatEndpoint, getFamily, PROTOCOL_NUMBERS } from '../../../model/address.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
@@ -64,9 +64,6 @@ ip -${family} route flush table ${ROUTING_TABLE}`,
     ...new Set(rules),
   ].join('\n');
 }
-
-/** A host without /etc/protocols does not know the names. */
-const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, sctp: 132 } as const;
 
 /**
  * Makes the new MASTER forward the TCP packets of unknown connections to the old MASTER. The IPVS service is

@@ -1,5 +1,5 @@
 /** Asks a host's kernel how it would route a packet (`ip route get`). No packet is sent. */
-import { type Address, type Family, getFamily, parseAddress } from '../../../model/address.ts';
+import { type Address, type Family, getFamily, PROTOCOL_NUMBERS, parseAddress } from '../../../model/address.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 import { type HostAddress, networkFact, type RouteLookup } from './network.ts';
@@ -11,7 +11,11 @@ export interface RouteQuery {
   readonly arrivesOn?: string;
   readonly mark?: number;
   /** Policy rules can select a route by protocol and port. */
-  readonly transport?: { readonly protocol: string; readonly sourcePort: number; readonly destinationPort: number };
+  readonly transport?: {
+    readonly protocol: keyof typeof PROTOCOL_NUMBERS;
+    readonly sourcePort: number;
+    readonly destinationPort: number;
+  };
 }
 
 /**
@@ -29,7 +33,7 @@ export const routeLookupFact: Fact<RouteQuery, RouteLookup | null> = {
     ];
     const command = `ip -${getFamily(to)} route get ${words.map(quote).join(' ')}`;
     if (transport === undefined) return `${command} 2>/dev/null || :`;
-    const ports = `ipproto ${quote(transport.protocol)} sport ${transport.sourcePort} dport ${transport.destinationPort}`;
+    const ports = `ipproto ${PROTOCOL_NUMBERS[transport.protocol]} sport ${transport.sourcePort} dport ${transport.destinationPort}`;
     return `${command} ${ports} 2>/dev/null || ip route get 127.0.0.1 ${ports} >/dev/null 2>&1 || ${command} 2>/dev/null || :`;
   },
   parse(printed) {
