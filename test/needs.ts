@@ -2,8 +2,10 @@
  * What the tests need from this machine. A test names its needs as vitest tags, such as `{ tags: ['root', 'sshd'] }`,
  * and is left out if one is not met.
  */
+import { execa } from 'execa';
 import { COMPILER_PACKAGES, findMissingPackages, listRequirements } from '../vm-lab/host-packages.ts';
 import { checkNamespaces, collectObstacles, listLabObstacles } from '../vm-lab/prerequisites.ts';
+import { withRealtimePriority } from './realtime.ts';
 
 const CROSS_COMPILER =
   process.arch === 'arm64'
@@ -51,6 +53,10 @@ export const TEST_PACKAGES = listRequirements({
   '/etc/services': 'netbase',
 });
 
+async function explainFailure([file, ...args]: string[], reason: string): Promise<string[]> {
+  return (await execa(file, args, { reject: false, timeout: 30_000 })).failed ? [reason] : [];
+}
+
 /** Maps every tag to the reasons why this machine does not meet it. */
 export async function findUnmetNeeds(): Promise<Record<string, string[]>> {
   const find = async (packages, reason?: string) => {
@@ -61,12 +67,18 @@ export async function findUnmetNeeds(): Promise<Record<string, string[]>> {
   const programs = Object.entries(TEST_PACKAGES).filter(([name]) => !name.startsWith('/'));
   const root = process.getuid?.() === 0 ? [] : ['needs root'];
   const namespaces = toMessages(await collectObstacles([checkNamespaces()]));
+  // Root's tests use no user namespace, and a container can allow only those.
+  if (root.length + namespaces.length === 0)
+    namespaces.push(...(await explainFailure(['unshare', '--net', '--mount', 'true'], 'needs CAP_SYS_ADMIN')));
+  const linux = process.platform === 'linux' ? [] : ['needs Linux'];
   const packages = await find(TEST_PACKAGES, 'needs the missing Debian packages');
   return {
     ...Object.fromEntries(
       await Promise.all(programs.map(async ([name, from]) => [name, await find({ [name]: from })])),
     ),
-    linux: process.platform === 'linux' ? [] : ['needs Linux'],
+    linux,
+    realtime:
+      linux.length > 0 ? linux : await explainFailure(withRealtimePriority(['true']), 'needs real-time priority'),
     compiler: await find(COMPILER_PACKAGES),
     'cross-compiler': await find(CROSS_COMPILER),
     root,

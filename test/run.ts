@@ -55,7 +55,7 @@ const STEPS: Readonly<Record<string, () => Promise<Summary>>> = {
 const STEP_NEEDS = {
   unit: ['linux'],
   scenarios: ['linux', 'compiler'],
-  netns: ['namespaces', 'packages'],
+  netns: ['namespaces', 'compiler', 'ip', 'nft', 'ping', 'socat', 'tcpdump'],
   lab: ['lab'],
 };
 

@@ -19,7 +19,7 @@ const LONG_POLL = { poll: { timeout: 10_000 } };
 
 /**
  * `unit` is pure and fast. `scenarios` runs whole programs on this machine (sshd on loopback, the built bundle). `netns` needs
- * network namespaces (root, or an unprivileged user namespace). `lab` needs the User-Mode Linux lab.
+ * network namespaces, and most of its files need root. `lab` needs the User-Mode Linux lab.
  * No project retries its tests: see test/retry.ts.
  */
 const projects = {

@@ -1,4 +1,7 @@
 /** Captures the advertisements of a real keepalived with vrrp-capture, and compares them with imported topologies. */
+// @module-tag root
+// @module-tag keepalived
+
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';

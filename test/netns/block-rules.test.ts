@@ -26,7 +26,7 @@ const CASES = [
   },
 ];
 
-describe.concurrent('a block', { tags: ['root'] }, () => {
+describe.concurrent('a block', { tags: ['hosts'] }, () => {
   it.for(CASES)(
     'drops only the balanced traffic of the client, and is restored after a reload: $title',
     { timeout: 300_000 },
@@ -49,7 +49,7 @@ describe.concurrent('a block', { tags: ['root'] }, () => {
   );
 });
 
-it('the table for blocks is not a firewall that lvsctl checks or manages', { tags: ['root'] }, async () => {
+it('the table for blocks is not a firewall that lvsctl checks or manages', { tags: ['hosts'] }, async () => {
   const director = await startFirewalledDirector();
   onTestFinished(director.stop);
   for (const table of ['lvs_agent_block', 'own'])

@@ -3,6 +3,9 @@
  * trial period and recovers without intervention. sshd and the routes are real. Only systemd-run is faked, because the
  * namespace has no systemd.
  */
+// @module-tag root
+// @module-tag sshd
+
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,9 @@
  * Validates the output of `export keepalived` with a real `keepalived -t`, on a host that has the topology's
  * interfaces.
  */
+// @module-tag root
+// @module-tag keepalived
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

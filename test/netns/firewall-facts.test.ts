@@ -2,6 +2,8 @@
  * Tests the firewall fact and its analysis against real nftables rulesets: the suggested commands must open the blocked
  * traffic.
  */
+// @module-tag root
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -6,7 +6,7 @@ import { startFirewalledDirector } from './firewall/firewalled-director.ts';
 const PROGRAM = [process.execPath, `${import.meta.dirname}/firewall/listings-program.ts`].map(quote).join(' ');
 
 it('a listing is reused after traffic, but not after a rule was replaced by one of the same size', {
-  tags: ['root'],
+  tags: ['hosts'],
   timeout: 300_000,
 }, async ({ expect, onTestFinished }) => {
   const director = await startFirewalledDirector();

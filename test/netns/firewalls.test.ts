@@ -65,7 +65,7 @@ async function openWithScript(director: FirewalledDirector, opened = []) {
   return rules;
 }
 
-describe('real firewalls', { tags: ['root'], timeout: SETUP_TIMEOUT_MS }, () => {
+describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () => {
   it.each(PLAIN_RULE_SETS)(
     '$title: the verdicts are true, and manage opens what is dropped',
     async ({ commands, doubts }) => {

@@ -2,6 +2,8 @@
  * Tests moving a realserver's default route to a new gateway while a remote client depends on that route. With an
  * unreachable gateway, the host is cut off until the trial period ends. A working gateway is kept once it is confirmed.
  */
+// @module-tag root
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
 /** Derives the listeners of a service on a firewall mark from real nftables rulesets. */
+// @module-tag root
+
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { ImportNotes } from '../../src/controller/convert/keepalived/import/import-notes.ts';

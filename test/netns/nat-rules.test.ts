@@ -1,4 +1,6 @@
 /** Tests against real nftables rulesets which rules take the requests for a VIP before IPVS sees them. */
+// @module-tag root
+
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';

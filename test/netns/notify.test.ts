@@ -2,6 +2,8 @@
  * Tests the notify scripts on two directors, each with a real supervisor and VRRP process, through a fault, a failover
  * and a permanent stop.
  */
+// @module-tag root
+
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -4,7 +4,7 @@ import { buildNftNotrackScript } from '../../src/agent/kernel/notrack-scripts.ts
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../src/controller/host/operations/agent-removal.ts';
 import { startFirewalledDirector } from './firewall/firewalled-director.ts';
 
-it('exempts only the listed addresses and ports', { tags: ['root'], timeout: 300_000 }, async () => {
+it('exempts only the listed addresses and ports', { tags: ['hosts'], timeout: 300_000 }, async () => {
   const { sh, stop } = await startFirewalledDirector();
   onTestFinished(stop);
   const listeners = [

@@ -2,6 +2,8 @@
  * Tests the rules of the path verification against real kernels. Each host is a network namespace with real addresses,
  * routes and sockets. There is no IPVS here, so the results of the probes are given.
  */
+// @module-tag root
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -85,7 +85,7 @@ const ONLY_LEGACY = `${WITHOUT_NFT}for n in ip ip6; do for p in '' -save -restor
 const DNAT6 = 'ip6tables -t nat -A PREROUTING -p tcp --dport 80 -j DNAT --to-destination [fd17::2]:8080';
 const REDIRECT = 'iptables -t nat -A PREROUTING -p tcp --dport 80 -j REDIRECT --to-ports 8080';
 
-describe.concurrent('a published port', { tags: ['root'], timeout: 300_000 }, () => {
+describe.concurrent('a published port', { tags: ['hosts'], timeout: 300_000 }, () => {
   it.for([
     ['Docker', buildDockerRules('iptables')],
     ['Docker on the RIP, without nft', WITHOUT_NFT + buildDockerRules('iptables', IPV4.rip)],

@@ -7,7 +7,7 @@ function run([file, ...args]: string[]) {
   return execa(file, args, { timeout: 15_000 });
 }
 
-it('limits the CPU time of a real-time program and of its children', async () => {
+it('limits the CPU time of a real-time program and of its children', { tags: ['realtime'] }, async () => {
   const { stdout } = await run(withRealtimePriority(['sh', '-c', 'cat /proc/self/limits; true']));
   expect(stdout).toMatch(/^Max realtime timeout +2000000 +2000000 /m);
   expect(stdout).toMatch(/^Max cpu time +30 +30 /m);
@@ -16,7 +16,7 @@ it('limits the CPU time of a real-time program and of its children', async () =>
 it.each([
   [50, 'SCHED_RR'],
   [51, 'SCHED_OTHER'],
-])('runs %i instances with %s', async (instances, policy) => {
+])('runs %i instances with %s', { tags: ['realtime'] }, async (instances, policy) => {
   expect((await run(withRealtimePriority(['sh', '-c', 'chrt -p $$'], instances))).stdout).toContain(policy);
 });
 

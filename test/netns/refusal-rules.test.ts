@@ -9,7 +9,7 @@ const [NORMAL, GUARDED, SILENT_PORT] = ['served refused refused', 'served silent
 /** The realserver behind the director has no open port. */
 const UNGUARDED = [NORMAL, NORMAL, NORMAL, 'refused refused refused', NORMAL];
 
-describe.concurrent('the rules of a cut-off MASTER', { tags: ['root'] }, () => {
+describe.concurrent('the rules of a cut-off MASTER', { tags: ['hosts'] }, () => {
   it.for(['nftables', 'iptables-legacy'])(
     'drop only the refusals and first SYNs of its VIPs, and the replies from the ports of realservers with %s',
     { timeout: 300_000 },

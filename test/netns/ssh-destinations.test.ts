@@ -1,4 +1,7 @@
 /** Tests which address the built lvsctl dials. It runs in an empty network namespace, so every attempt fails at once. */
+// @module-tag root
+// @module-tag ssh
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -22,7 +25,7 @@ async function listDialled(files: Record<string, string>, ...args: string[]): Pr
   writeFileSync(join(home, 'play.yml'), '- { hosts: "web*", gather_facts: false, tasks: [{ command: id }] }\n');
   writeFileSync(join(home, 'topology.yaml'), TOPOLOGY);
   writeFileSync(join(home, 'hosts.ini'), 'web2.example.com ansible_host=web2.example.com\nweb3.example.com\n');
-  const { exitCode, all } = await execa('unshare', ['-rn', LVSCTL, 'play', 'play.yml', ...args], {
+  const { exitCode, all } = await execa('unshare', ['-n', LVSCTL, 'play', 'play.yml', ...args], {
     cwd: home,
     all: true,
     reject: false,

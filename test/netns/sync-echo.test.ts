@@ -18,7 +18,7 @@ link set eth1 up
 address add 10.77.1.12/24 dev eth1
 END`;
 
-describe.concurrent('on a network that returns multicast', { tags: ['root'] }, () => {
+describe.concurrent('on a network that returns multicast', { tags: ['hosts'] }, () => {
   it.for([
     ['nftables', '224.0.0.81'],
     ['nftables', 'ff02::81'],

@@ -2,6 +2,8 @@
  * Tests IPv4 and IPv6 VIPs in the real kernel: their placement, source address selection, and restoration after
  * removal.
  */
+// @module-tag root
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';

@@ -1,4 +1,7 @@
 /** Pairs our VRRP process with a real keepalived that uses AH authentication or has no VIP. */
+// @module-tag root
+// @module-tag keepalived
+
 import { describe, expect, it, type TestContext } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { createKeepalivedRouter } from './interop/keepalived.ts';

@@ -2,6 +2,8 @@
  * Tests gratuitous ARP and neighbour advertisements on the wire: their count, spacing and repetition, and that only a
  * MASTER sends them.
  */
+// @module-tag root
+
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import type { GarpConfig } from '../../src/model/config/schema/gratuitous-arp.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';

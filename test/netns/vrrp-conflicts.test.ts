@@ -2,6 +2,9 @@
  * Tests, with real packets, the detection of other hosts that hold a VIP (RFC 5227, RFC 4862 section 5.4) or advertise
  * our VRID.
  */
+// @module-tag root
+// @module-tag keepalived
+
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Config } from '../../src/model/config/config.ts';

@@ -2,6 +2,7 @@
  * Tests MASTER election and failover between real VRRP processes. The evidence comes from tcpdump rather than from
  * their logs.
  */
+// @module-tag root
 
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

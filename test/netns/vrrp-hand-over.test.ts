@@ -2,6 +2,8 @@
  * Tests the planned hand-over between two VRRP processes. Kernel events show the order of the steps, and a third host
  * acts as a client.
  */
+// @module-tag root
+// @module-tag arping
 
 import type { ChildProcess } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

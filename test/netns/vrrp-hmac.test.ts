@@ -2,6 +2,7 @@
  * Tests HMAC-signed advertisements. Each captured packet is verified independently, and a third host sends replayed and
  * forged packets.
  */
+// @module-tag root
 
 import { createHmac } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';

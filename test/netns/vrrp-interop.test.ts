@@ -2,6 +2,9 @@
  * The interoperability matrix: our VRRP process paired with a real keepalived or FRR. The cases mostly wait, so they
  * run concurrently, each in its own namespaces.
  */
+// @module-tag root
+// @module-tag keepalived
+// @module-tag vtysh
 
 import { describe, expect, inject, it } from 'vitest';
 import { retryBecause } from '../retry.ts';

@@ -1,4 +1,6 @@
 /** Tests that invalid packets, link messages and configurations neither stop the VRRP process nor change its state. */
+// @module-tag root
+
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';

@@ -1,4 +1,6 @@
 /** Tests VRRP processes with many instances or services. They run at normal priority; the benchmark measures them. */
+// @module-tag root
+
 import { afterEach, expect, it } from 'vitest';
 import { LargePair, type PairOptions } from './vrrp/large-pair.ts';
 

@@ -2,6 +2,9 @@
  * Tests a mixed pair built from two keepalived.conf files: a real keepalived runs one file, and our VRRP process runs
  * the result of `lvsctl import` on both. The VIP holder is read from the hosts, and the advertisements from tcpdump.
  */
+// @module-tag root
+// @module-tag keepalived
+
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -2,6 +2,8 @@
  * Rolls out incompatible VRRP changes in the same order as `apply`. There must never be two MASTERs, and no ping may be
  * lost.
  */
+// @module-tag root
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';

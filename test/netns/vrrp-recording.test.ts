@@ -2,6 +2,8 @@
  * Records a real election, failover and step-down, and checks that a replay through the pure state machine gives
  * identical results.
  */
+// @module-tag root
+
 import { readFileSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';

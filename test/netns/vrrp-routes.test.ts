@@ -1,4 +1,6 @@
 /** Tests the routes of a MASTER, untracked interfaces and the name of the virtual MAC interface on a real kernel. */
+// @module-tag root
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { VrrpAgent } from './vrrp/agent.ts';

@@ -1,4 +1,7 @@
 /** Tests, with real packets, that the VIPs stay in service when other routers appear or the configuration changes. */
+// @module-tag root
+// @module-tag keepalived
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';

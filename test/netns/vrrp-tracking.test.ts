@@ -2,6 +2,8 @@
  * Tests tracking of files, links, scripts and services end to end, with a real supervisor and VRRP process on each
  * director. The VIP holder is read from the kernel.
  */
+// @module-tag root
+
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

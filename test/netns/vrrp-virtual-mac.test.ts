@@ -1,4 +1,7 @@
 /** Tests virtual MAC addresses on real interfaces: what neighbours learn, and what remains after failures and stops. */
+// @module-tag root
+// @module-tag keepalived
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

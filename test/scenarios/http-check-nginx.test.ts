@@ -17,8 +17,9 @@ const PAGE = 'ok: all is well\n';
 const md5 = (text: string) => createHash('md5').update(text).digest('hex');
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
 
-/** Runs nginx as a single process of the current user, because workers of another user would require root. */
+/** Without root, nginx runs in a user namespace, in which root is the only user. */
 const config = (port: number, upstream: number): string => `master_process off;
+user root;
 pid nginx.pid;
 error_log stderr crit;
 events {}

@@ -1,5 +1,7 @@
 /** Tests the live per-host progress of `lvsctl play` in a real terminal. Both hosts are one local sshd. */
+// @module-tag root
 // @module-tag sshd
+// @module-tag tmux
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';

@@ -100,7 +100,7 @@ describe('twin', () => {
     await waitForLog((log) => count(log, 'loaded 1') === 3);
   });
 
-  it('gives real-time priority to a process only after it has loaded', { tags: ['root'] }, async () => {
+  it('gives real-time priority to a process only after it has loaded', { tags: ['root', 'realtime'] }, async () => {
     writeProgram(`$(cut -d ' ' -f 40 /proc/$$/stat)`); // rt_priority in proc_pid_stat(5)
     const [program, ...args] = withRealtimePriority([TWIN, join(folder, 'program')]);
     child = spawn(program, args, { stdio: 'ignore' });

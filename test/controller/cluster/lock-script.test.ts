@@ -145,15 +145,19 @@ describe.each([
   });
 });
 
-it.each(['dash', 'bash'])('%s holds, sweeps and releases the lock on a full disk', { tags: ['root'] }, (shell) => {
-  const acquire = (token: string) => buildAcquireScript(folder, JSON.stringify({ token, who: 'ann' }));
-  // Each argument runs in a shell of its own, except that the first one stays alive while it runs the second.
-  const script = `mount -t tmpfs -o size=4k none "$1" && head -c 4096 /dev/zero >"$1/fill" || exit
+it.each(['dash', 'bash'])(
+  '%s holds, sweeps and releases the lock on a full disk',
+  { tags: ['root', 'namespaces'] },
+  (shell) => {
+    const acquire = (token: string) => buildAcquireScript(folder, JSON.stringify({ token, who: 'ann' }));
+    // Each argument runs in a shell of its own, except that the first one stays alive while it runs the second.
+    const script = `mount -t tmpfs -o size=4k none "$1" && head -c 4096 /dev/zero >"$1/fill" || exit
     ${shell} -uc "$2"'; "$0" -uc "$1"; :' ${shell} "$3"
     ${shell} -uc "$4"; ls "$1"`;
-  const sweepAndRelease = `${acquire('third')}\n${buildInspectScript(folder)}\n${buildReleaseScript(folder, 'third')}`;
-  const args = ['--mount', 'sh', '-c', script, 'sh', root, acquire('first'), acquire('second'), sweepAndRelease];
-  expect(execFileSync('unshare', args, { encoding: 'utf8' })).toBe(
-    'held\n{"token":"first"}\nlives\n{"token":"third"}\nfill\n',
-  );
-});
+    const sweepAndRelease = `${acquire('third')}\n${buildInspectScript(folder)}\n${buildReleaseScript(folder, 'third')}`;
+    const args = ['--mount', 'sh', '-c', script, 'sh', root, acquire('first'), acquire('second'), sweepAndRelease];
+    expect(execFileSync('unshare', args, { encoding: 'utf8' })).toBe(
+      'held\n{"token":"first"}\nlives\n{"token":"third"}\nfill\n',
+    );
+  },
+);
