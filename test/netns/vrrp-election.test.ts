@@ -5,7 +5,7 @@
 // @module-tag root
 
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
 import { masterDownMs } from '../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
@@ -181,6 +181,7 @@ describe('two VRRP processes', () => {
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     await b.waitForState('MASTER');
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
+    onTestFailed(() => console.error({ a: a.lines, b: b.lines }));
     await (preempt ? a.waitForState('MASTER') : capture.next(B, getLastAdvertMs(B) + 2000));
     await waitUntil(
       'only the expected director holds the VIP',
