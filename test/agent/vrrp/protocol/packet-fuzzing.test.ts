@@ -141,10 +141,12 @@ function checkPacket(
   const event = toEvent(packet, accepted);
   const { router: after, effects } =
     event === undefined ? { router: before, effects: [] } : stepRouter(before, event, nowMs);
+  // A BACKUP checks with a probe whether the sender of stale advertisements has the VIP (stale-master.ts).
+  const actions = effects.filter(({ type }) => !(isAlive && type === 'probe'));
   const problems = [
     isAccepted !== isValidPacket(setup, packet, rule) && `${verdict}, wrongly`,
     !isAccepted &&
-      (effects.length > 0 || !isUntouched(before, after, isAlive)) &&
+      (actions.length > 0 || !isUntouched(before, after, isAlive)) &&
       `${verdict}, but the packet changed the state`,
     effects.some(({ type }) => type === 'unexpected') && 'the event was reported as unexpected',
     findBrokenInvariant(after),
