@@ -100,6 +100,18 @@ it.each([
   expect(importAndExport(buildConf(`UDP_CHECK {\n${lines}\n}`))).toMatchObject(expected);
 });
 
+it.each([
+  ['require_reply 02\nmax_reply_length 0', 'at least 1 byte, but the maximum length is 0'],
+  ['require_reply 02 03 04\nmax_reply_length 2', 'at least 3 bytes, but the maximum length is 2'],
+  ['require_reply 02\nmin_reply_length 9\nmax_reply_length 8', 'at least 9 bytes, but the maximum length is 8'],
+  ['require_reply 02\nmin_reply_length 300', 'at least 300 bytes, but the maximum length is 255'],
+  ['require_reply 02\nmin_reply_length 65535\nmax_reply_length 65535', 'so the topology has 65527'],
+])('imports a UDP_CHECK that no reply can pass as a valid check, and reports the loss: %j', (lines, loss) => {
+  const { check, lost } = importText(buildConf(`UDP_CHECK {\n${lines}\n}`));
+  expect(check.maxReplyLength).toBeUndefined();
+  expect(lost).toEqual([expect.stringContaining(loss)]);
+});
+
 it('imports sni_name', () => {
   expect(importText(buildConf('SSL_GET {\nsni_name a.example\nurl {\npath /\n}\n}')).check.sni).toBe('a.example');
 });

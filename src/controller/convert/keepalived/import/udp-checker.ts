@@ -19,6 +19,7 @@ export type UdpStatements = Partial<Record<(typeof UDP_KEYWORDS)[number], Statem
 const DEFAULT_PAYLOAD = '6b656570616c6976656420636865636b202d206b656570616c69766564206368';
 const DEFAULT_MAX_REPLY_BYTES = 255;
 const LENGTH: NumberRule = { range: [0, 65_535], isStrict: true };
+const MIN_LENGTH: NumberRule = { ...LENGTH, supported: [0, MAX_DATAGRAM_BYTES] };
 
 export function buildUdpEntries(found: UdpStatements, at: Origin, notes: ImportNotes): (Entry | null)[] {
   const { payload, require_reply: reply, min_reply_length: minLine, max_reply_length: maxLine } = found;
@@ -38,13 +39,17 @@ function buildLengthEntries(
   expectedBytes: number,
   notes: ImportNotes,
 ): (Entry | null)[] {
-  const min = (minLine && readInteger(minLine, LENGTH, notes)) ?? 0;
+  const min = (minLine && readInteger(minLine, MIN_LENGTH, notes)) ?? 0;
   const max = (maxLine && readInteger(maxLine, LENGTH, notes)) ?? DEFAULT_MAX_REPLY_BYTES;
   if (min < expectedBytes) notes.add('decide', reply.at, formatStatement(reply), SHORT_REPLY_REASON);
-  return [
-    min > expectedBytes ? entry('min_reply_length', min, minLine?.at) : null,
-    max < MAX_DATAGRAM_BYTES ? entry('max_reply_length', max, (maxLine ?? reply).at) : null,
-  ];
+  const minEntry = min > expectedBytes ? entry('min_reply_length', min, minLine?.at) : null;
+  const shortest = Math.max(min, expectedBytes);
+  if (max >= shortest)
+    return [minEntry, max < MAX_DATAGRAM_BYTES ? entry('max_reply_length', max, (maxLine ?? reply).at) : null];
+  const line = maxLine ?? minLine ?? reply;
+  const reason = `no reply could pass, because it needs at least ${shortest} ${shortest === 1 ? 'byte' : 'bytes'}, but the maximum length is ${max}; the topology has no maximum`;
+  notes.add('lost', line.at, formatStatement(line), reason);
+  return [minEntry];
 }
 
 const SHORT_REPLY_REASON = 'the reply must contain all of these bytes; keepalived also accepts one that ends earlier';
