@@ -1,7 +1,7 @@
 /** Lists what the agent would do with a topology on the director lb1, in the words of keepalived-facts.ts. */
 
 import { updateQuorum } from '../../../src/agent/checks/health/quorum.ts';
-import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { formatNetmask } from '../../../src/controller/convert/ipvsadm/format-rules.ts';
 import { applySyncGroupSettings, findOtherGroupMembers } from '../../../src/model/config/sync-group.ts';
 import { getDestinationLabel } from '../../../src/model/destination-label.ts';
@@ -36,7 +36,7 @@ function listTable(service) {
   const before = service.realservers.every(isUp) ? 'unknown' : 'down';
   const isSorryActive =
     service.sorry !== null && updateQuorum(before, { alive, undecided: 0 }, service.quorum) === 'down';
-  const policy = () => ({ isFailOpen: () => false, servedMs: () => Number.POSITIVE_INFINITY, isSorryActive });
+  const policy = () => ({ ...DEFAULT_POLICY, isSorryActive });
   const table = buildDesiredTable({ services: [service] }, { getHealth, policy, overrides: [], wallMs: 0 });
   return table.flatMap(({ service: entry, destinations }) => {
     const { id } = entry;
