@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const RELEASED_COMMITS = { '0.1.0': 'e46a328', '0.6.0': '4348aff3', '0.17.0': '2e1d95ee' };
+export const RELEASED_COMMITS = { '0.1.0': 'e46a328', '0.6.0': '4348aff3', '0.17.0': '2e1d95ee', '0.27.0': '1e662edd' };
 
 export function openFixtures(release: string) {
   const getFixturePath = (name = '') => join(import.meta.dirname, 'fixtures', release, name);

@@ -8,7 +8,12 @@ import { Journal } from '../../src/agent/runtime/journal.ts';
 import type { openFixtures } from './released.ts';
 
 /** For each release, a moment at which the recorded holds, drains and blocks had not expired. */
-const RECORDED_AT_MS = { '0.1.0': 1_798_230_900_000, '0.6.0': 1_798_376_000_000, '0.17.0': 1_798_779_700_000 };
+const RECORDED_AT_MS = {
+  '0.1.0': 1_798_230_900_000,
+  '0.6.0': 1_798_376_000_000,
+  '0.17.0': 1_798_779_700_000,
+  '0.27.0': 1_798_992_220_000,
+};
 
 /** A test fails if a store logs anything. */
 export function copyStoredFiles({ release, getFixturePath }: ReturnType<typeof openFixtures>) {

@@ -21,7 +21,7 @@ import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts
 import { parseShareRecords } from '../../src/controller/host/facts/cluster-shares.ts';
 import { pathProbeReport } from '../../src/model/status/path-probe-report.ts';
 import { createRuntime } from '../agent/runtime-fixture.ts';
-import { RELEASES } from './released.ts';
+import { openFixtures, RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
 
 describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
@@ -60,22 +60,10 @@ describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
     expect(use.mock.calls).toEqual([[readStored('config.json')]]);
   });
 
-  it('joining.json', () => {
-    const { states } = new JoinHolds(createRuntime({ journal }), folder);
-    expect(states).toHaveLength(2);
-    expect(states).toMatchObject(readStored('joining.json'));
-  });
-
   it('served.json', () => {
     const served = new ServedListeners(createRuntime({ journal }), folder);
     served.configure(readStored('config.json').config);
     expect(served.neverServed).toEqual([]);
-  });
-
-  it('local-listeners.json', () => {
-    expect(new LocalListenerStore(createRuntime({ journal }), folder).listeners).toEqual([
-      readStored('local-listeners.json')[0].listener,
-    ]);
   });
 
   it('alert-failures.json and alert-incidents.json', () => {
@@ -91,13 +79,6 @@ describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
     detectReboot(createRuntime({ journal, stateFolder: folder, runtimeFolder: folder }), onReboot);
     expect(onReboot).not.toHaveBeenCalled();
     expect(readStored('boot.json')).toBe(readJsonFixture('director/run/boot.json'));
-  });
-
-  it('removed-hosts', () => {
-    const files = { [MANAGED_PATHS.removedHosts]: { content: readFixture('director/state/removed-hosts') } };
-    expect(readRemovedHosts([{ files }] as never)).toMatchObject([
-      { name: 'web3', role: 'realserver', cluster: 'compat', addresses: ['10.77.2.23'] },
-    ]);
   });
 
   it("the record of each cluster's share of a host", () => {
@@ -119,5 +100,30 @@ describe.each(RELEASES.slice(1))('the files of $release', (fixtures) => {
 
   it('the result of a path verification', () => {
     expect(pathProbeReport.parse(readJsonFixture('api/probe.json'))).toEqual(readJsonFixture('api/probe.json'));
+  });
+});
+
+// The fixtures of 0.27.0 lack these files, whose formats it did not change.
+describe.each(['0.6.0', '0.17.0'].map(openFixtures))('the files of $release about changed members', (fixtures) => {
+  const { readFixture } = fixtures;
+  const { folder, journal, readStored } = copyStoredFiles(fixtures);
+
+  it('joining.json', () => {
+    const { states } = new JoinHolds(createRuntime({ journal }), folder);
+    expect(states).toHaveLength(2);
+    expect(states).toMatchObject(readStored('joining.json'));
+  });
+
+  it('local-listeners.json', () => {
+    expect(new LocalListenerStore(createRuntime({ journal }), folder).listeners).toEqual([
+      readStored('local-listeners.json')[0].listener,
+    ]);
+  });
+
+  it('removed-hosts', () => {
+    const files = { [MANAGED_PATHS.removedHosts]: { content: readFixture('director/state/removed-hosts') } };
+    expect(readRemovedHosts([{ files }] as never)).toMatchObject([
+      { name: 'web3', role: 'realserver', cluster: 'compat', addresses: ['10.77.2.23'] },
+    ]);
   });
 });

@@ -83,6 +83,15 @@ const RECORDED = {
     opened: ['-p tcp --dport 80', '-p 4', '-p icmp --icmp-type 3'].map(toAcceptRule),
     runs: ['maintain', 'maintain', 'play', 'maintain', 'maintain', 'failover', 'apply', 'apply'],
   },
+  '0.27.0': {
+    overridden: ['web3', 'web2', 'web1'],
+    alerts: 8,
+    vrrpSteps: 20,
+    sysctls: { 'net.ipv4.vs.expire_nodest_conn': { before: '0', now: '1' } },
+    returnPorts: { ports: ['tcp/80'] },
+    opened: ['-p tcp --dport 80', '-p 4', '-p tcp --dport 443', '-p icmp --icmp-type 3'].map(toAcceptRule),
+    runs: ['play', 'maintain', 'maintain', 'failover', 'apply', 'apply', 'lab'],
+  },
 };
 
 afterEach(() => vi.unstubAllEnvs());

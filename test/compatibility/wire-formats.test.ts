@@ -31,6 +31,7 @@ const PEER_MESSAGES = {
   },
   '0.6.0': { masters: ['10.77.1.100', '10.77.2.1'], degradedVips: [], acceptsKeyedHashes: true },
   '0.17.0': { masters: ['10.77.1.100', '10.77.2.1'], degradedVips: [], relayedVips: [], offersResync: true },
+  '0.27.0': { masters: ['10.77.1.100', '10.77.2.1'], offersResync: true, standings: [] },
 };
 
 const parseLines = (lines: string[]) => lines.map((line) => JSON.parse(line));
@@ -51,15 +52,18 @@ function decodeDatagram(release: string, hex: string, folder = 'director/state')
   return message;
 }
 
-it.each(['0.6.0', '0.17.0'])('reads the drains and blocks in the peer sync datagrams of release %s', (release) => {
-  const { peerSyncOverrides, peerSyncBlocks } = openFixtures(release).readJsonFixture('wire/datagrams.json');
-  expect(decodeDatagram(release, peerSyncOverrides.hex).entries).toContainEqual(
-    expect.objectContaining({ realserver: 'web1', service: 'http', weight: 0, reason: 'new kernel' }),
-  );
-  expect(parseBlockRecords(decodeDatagram(release, peerSyncBlocks.hex).blocks!)).toContainEqual(
-    expect.objectContaining({ network: '192.0.2.0/24', reason: 'scanner' }),
-  );
-});
+it.each(['0.6.0', '0.17.0', '0.27.0'])(
+  'reads the drains and blocks in the peer sync datagrams of release %s',
+  (release) => {
+    const { peerSyncOverrides, peerSyncBlocks } = openFixtures(release).readJsonFixture('wire/datagrams.json');
+    expect(decodeDatagram(release, peerSyncOverrides.hex).entries).toContainEqual(
+      expect.objectContaining({ realserver: 'web1', service: 'http', weight: 0, reason: 'new kernel' }),
+    );
+    expect(parseBlockRecords(decodeDatagram(release, peerSyncBlocks.hex).blocks!)).toContainEqual(
+      expect.objectContaining({ network: '192.0.2.0/24', reason: 'scanner' }),
+    );
+  },
+);
 
 describe('the messages that release 0.17.0 added', () => {
   const { release, readJsonFixture } = openFixtures('0.17.0');
@@ -91,6 +95,31 @@ describe('the messages that release 0.17.0 added', () => {
       readJsonFixture('api/config-base.json'),
     );
     expect(next).toEqual(readJsonFixture('director/state/config.json'));
+  });
+});
+
+describe('the messages that release 0.27.0 added', () => {
+  const { release, readJsonFixture } = openFixtures('0.27.0');
+
+  it.each([
+    ['peerSyncTrial', { isOnTrial: true, generation: 1 }],
+    ['peerSyncUnheard', { isRecipientUnheard: true }],
+    [
+      'peerSyncStandings',
+      { standings: ['10.77.1.100', '10.77.2.1'].map((vip) => ({ vip, failing: 1, empty: 1, isUnready: true })) },
+    ],
+  ])('reads the datagram %s', (name, expected) => {
+    expect(decodeDatagram(release, readJsonFixture('wire/datagrams.json')[name].hex)).toMatchObject(expected);
+  });
+
+  it.each(['trial/state.json', 'trial/state-undone.json'])('reads %s without losing a field', (name) => {
+    expect(agentState.parse(readJsonFixture(name))).toMatchObject(readJsonFixture(name));
+  });
+
+  it('expands the compact state, with its roles', () => {
+    const listVerdicts = (name) => parseAgentState(readJsonFixture(name)).data.checks.map(({ verdict }) => verdict);
+    expect(listVerdicts('api/state-compact.json')).toEqual(listVerdicts('api/state.json'));
+    expect(listVerdicts('api/state-compact.json')).toContain('no-role');
   });
 });
 

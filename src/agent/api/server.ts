@@ -129,7 +129,7 @@ function sendError(agent: Supervisor, response: ServerResponse, error: unknown):
   sendJson(response, status, body);
 }
 
-function toHttpError(error: unknown): HttpError {
+export function toHttpError(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
   if (error instanceof ValidationError) return new HttpError('invalid_request', error.message);
   return new HttpError('internal_error', error instanceof Error ? error.message : String(error));
