@@ -4,9 +4,10 @@
  * `node bin/build-native.ts` to build only these components.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, rename } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { execa } from 'execa';
+import { listUnportableNeeds, OLDEST_GLIBC } from './portability.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const SOURCES = resolve(ROOT, 'src/agent/native');
@@ -56,41 +57,45 @@ const COMPILER_FLAGS = [
   '-Wall',
   '-Wextra',
   '-fstack-protector-strong',
+  // start.h says why.
+  '-nostartfiles',
   '-s',
   '-Wl,--build-id=none',
 ];
 
-async function compile(target: Target, name: string, args: readonly string[]): Promise<void> {
-  const folder = resolve(ROOT, 'dist/native', target.arch);
+/** A compiler's default can be a newer processor than a director has. */
+const BASELINE_PROCESSOR = { x64: '-march=x86-64', arm64: '-march=armv8-a' };
+
+const PROGRAMS = ['stdio', 'lvs-run', 'twin', 'vrrp-capture'];
+
+/** The message is complete, so it needs no stack trace. */
+export class UnportableBuildError extends Error {}
+
+async function compile({ arch, compiler }: Target, name: string, args: readonly string[]): Promise<void> {
+  const folder = resolve(ROOT, 'dist/native', arch);
   await mkdir(folder, { recursive: true });
   const temporary = resolve(folder, `.${name}.${process.pid}`);
-  await execa(target.compiler, [...COMPILER_FLAGS, '-o', temporary, ...args]);
-  await rename(temporary, resolve(folder, name));
+  await execa(compiler, [...COMPILER_FLAGS, BASELINE_PROCESSOR[arch], '-o', temporary, ...args]);
+  const needs = await listUnportableNeeds(temporary);
+  if (needs.length === 0) return rename(temporary, resolve(folder, name));
+  await rm(temporary);
+  throw new UnportableBuildError(
+    `cannot build ${name} for ${arch} directors: ${compiler} makes it depend on ${needs.join(', ')}, which a director with glibc ${OLDEST_GLIBC} lacks. Run \`npm pack\` on another system, such as Debian 12, and install that tarball here.`,
+  );
 }
 
 async function buildTarget(target: Target, flags: readonly string[]): Promise<void> {
-  const source = (name: string): string => resolve(SOURCES, name);
+  const addonFlags = ['-shared', '-fPIC', '-isystem', findNodeHeaders()];
   await Promise.all([
-    compile(target, 'rawio.node', [
-      ...flags,
-      '-shared',
-      '-fPIC',
-      '-nostdlib',
-      '-fno-stack-protector',
-      '-isystem',
-      findNodeHeaders(),
-      source('rawio.c'),
-    ]),
-    compile(target, 'stdio', [...flags, '-nostartfiles', source('stdio.c')]),
-    compile(target, 'lvs-run', [...flags, '-nostartfiles', source('lvs-run.c')]),
-    compile(target, 'twin', [...flags, '-nostartfiles', source('twin.c')]),
-    compile(target, 'vrrp-capture', [...flags, '-nostartfiles', source('vrrp-capture.c')]),
+    compile(target, 'rawio.node', [...flags, ...addonFlags, resolve(SOURCES, 'rawio.c')]),
+    ...PROGRAMS.map((name) => compile(target, name, [...flags, resolve(SOURCES, `${name}.c`)])),
   ]);
 }
 
 /**
  * Returns a message for each architecture that was not built.
  * @param isStrict - makes compiler warnings errors. A user's newer compiler must not fail the installation.
+ * @throws UnportableBuildError if a result would not start on every supported director
  */
 export async function buildNative(isStrict = false): Promise<string[]> {
   const skipped: string[] = [];

@@ -6,7 +6,7 @@
 import { chmod, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
-import { buildNative } from './build-native.ts';
+import { buildNative, UnportableBuildError } from './build-native.ts';
 import { renderManPage } from './reference/man-page.ts';
 import { renderNotices } from './third-party-notices.ts';
 
@@ -78,7 +78,7 @@ const [cli, agent, skipped] = await Promise.all([
     minifyWhitespace: true,
     lineLimit: 120,
   }),
-  buildNative(isRelease),
+  buildNative(isRelease).catch(reportUnportableBuild),
 ]);
 await chmod(resolve(ROOT, 'dist/cli.js'), 0o755);
 await removeStaleChunks(cli.metafile, agent.metafile);
@@ -87,6 +87,13 @@ await writeFile(resolve(ROOT, 'dist/THIRD-PARTY-NOTICES.txt'), await renderNotic
 await writeFile(resolve(ROOT, 'dist/lvsctl.1'), await renderManPage(version));
 for (const message of skipped) console.error(`${isRelease ? 'error' : 'warning'}: ${message}`);
 if (isRelease && skipped.length > 0) process.exitCode = 1;
+
+function reportUnportableBuild(error: unknown): string[] {
+  if (!(error instanceof UnportableBuildError)) throw error;
+  console.error(`error: ${error.message}`);
+  process.exitCode = 1;
+  return [];
+}
 
 /** Deletes the chunks of earlier builds. Chunk names contain a content hash, so they would accumulate. */
 async function removeStaleChunks(...metafiles: readonly Metafile[]): Promise<void> {

@@ -2,6 +2,7 @@
  * Entry point of the supervisor, the agent process that manages IPVS and the health checks on a director: `node
  * agent.mjs [--config FILE] [--socket PATH] [--vrrp-socket PATH] [--handover FILE]`. The supervisor exits on SIGTERM or
  * SIGINT, but IPVS keeps forwarding traffic. `node agent.mjs ctl …` sends a command to a running agent.
+ * `node agent.mjs --start-test` only loads the program and its addon.
  */
 
 import { parseArgs } from 'node:util';
@@ -30,6 +31,7 @@ const CONTROL_SOCKET = '/run/lvs-agent/control.sock';
 
 const [subcommand, ...rest] = process.argv.slice(2);
 if (subcommand === 'ctl') process.exitCode = await runCtl(CONTROL_SOCKET, rest);
+else if (subcommand === '--start-test') loadRawio();
 else await serve();
 
 async function serve(): Promise<void> {

@@ -1,11 +1,12 @@
 /**
  * Entry point of a director's VRRP process: `node vrrp.mjs [--config FILE] [--socket PATH] [--handover FILE]
- * [--protections FILE] [--clocks FILE] [--record] [--in-turn]`.
+ * [--protections FILE] [--clocks FILE] [--record] [--in-turn] [--start-test]`.
  *
  * - --protections names the file that stores the progress of key changes for HMAC-signed advertisements.
  * - --record starts recording VRRP activity for debugging, in the folder recordings/ next to the configuration.
  * - --in-turn starts a spare process that is ready to replace the active VRRP process (see agent/native/twin.c). The
  * spare changes nothing until it is activated through standard input.
+ * - --start-test only loads the program and its addon.
  *
  * SIGTERM and SIGINT stop the process. If the file named by --handover exists, the process first hands over its MASTER
  * roles to other directors, which takes at most 5 s. Otherwise the stop is treated as a restart, and the VIPs stay
@@ -47,8 +48,12 @@ const { values } = parseArgs({
     clocks: { type: 'string', default: '/run/lvs-agent/clocks.json' },
     record: { type: 'boolean', default: false },
     'in-turn': { type: 'boolean', default: false },
+    'start-test': { type: 'boolean', default: false },
   },
 });
+
+const rawio = loadRawio();
+if (values['start-test']) process.exit(0);
 
 const log = (level: Level, message: string, fields?: Fields): void => {
   process.stdout.write(formatLogLine(level, message, fields));
@@ -61,7 +66,6 @@ process.on('uncaughtException', (error) => {
   process.exit(1);
 });
 
-const rawio = loadRawio();
 collectWithoutHelpers();
 releaseStartUpMemory(rawio);
 setBackgroundWork(false);

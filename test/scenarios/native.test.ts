@@ -6,13 +6,10 @@ import { join, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 
 const DIST = resolve(import.meta.dirname, '../../dist/native');
 const nativePath = (name: string): string => join(DIST, process.arch, name);
-
-beforeAll(() => buildNative(), 60_000);
 
 describe('the shipped binaries', { tags: ['cross-compiler'] }, () => {
   const all = ['x64', 'arm64'].flatMap((arch) =>
@@ -26,8 +23,7 @@ describe('the shipped binaries', { tags: ['cross-compiler'] }, () => {
       ([, major, minor]) => Number(major) * 100 + Number(minor),
     );
     expect(Math.max(0, ...versions)).toBeLessThanOrEqual(228);
-    if (name === 'rawio.node') expect(stdout).not.toMatch(/NEEDED/);
-    else expect(versions.length).toBeGreaterThan(0);
+    expect(versions.length).toBeGreaterThan(0);
   });
 });
 

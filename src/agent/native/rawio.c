@@ -2,9 +2,6 @@
  * rawio: a Node-API addon in plain C for the system calls that Node lacks. Every call is non-blocking and returns a
  * number >= 0 or -errno; nothing throws for an errno. Addresses, options and protocols are handled in TypeScript: see
  * kernel/rawio.ts for the types and kernel/linux-abi.ts for the constants.
- *
- * Built with -nostdlib. The libc symbols are resolved from the node process without versions, so one binary works with
- * every glibc and with musl.
  */
 #define _GNU_SOURCE
 #include <errno.h>

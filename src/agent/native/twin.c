@@ -32,6 +32,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "parse-number.h"
 #include "start.h"
 
 /* The delay between the exit of a process and the next start. It doubles each time a process dies while loading. */
@@ -113,7 +114,7 @@ static void set_priority(pid_t pid) {
   DIR *tasks = policy == SCHED_OTHER ? NULL : opendir(path);
   if (tasks == NULL) return;
   for (struct dirent *task; (task = readdir(tasks)) != NULL;)
-    if (task->d_name[0] != '.' && sched_setscheduler(atoi(task->d_name), policy, &priority) < 0)
+    if (task->d_name[0] != '.' && sched_setscheduler(parse_number(task->d_name), policy, &priority) < 0)
       dprintf(2, "<4>cannot set real-time priority for thread %s: %s\n", task->d_name, strerror(errno));
   closedir(tasks);
 }
@@ -226,7 +227,7 @@ static int reconcile(const sigset_t *old_mask) {
 static void request_realtime_priority(void) {
   const char *text = getenv("LVS_REALTIME_PRIORITY");
   if (text == NULL) return;
-  struct sched_param wanted = {.sched_priority = atoi(text)};
+  struct sched_param wanted = {.sched_priority = parse_number(text)};
   if (sched_setscheduler(0, SCHED_RR, &wanted) < 0)
     dprintf(2, "<4>running without real-time priority: %s\n", strerror(errno));
 }

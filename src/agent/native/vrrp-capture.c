@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "parse-number.h"
 #include "start.h"
 
 enum { PROTOCOL_VRRP = 112, MAX_PACKET_BYTES = 8192, MAX_OUTPUT_BYTES = 512 * 1024, MAX_REMEMBERED = 4096 };
@@ -100,9 +101,7 @@ static long print_packet(int fd) {
 
 int main(int argc, char **argv, char **environment) {
   (void)environment;
-  long duration_ms = 0;
-  for (const char *digit = argc == 2 ? argv[1] : ""; *digit >= '0' && *digit <= '9' && duration_ms < 3600000; digit++)
-    duration_ms = duration_ms * 10 + (*digit - '0');
+  long duration_ms = argc == 2 ? parse_number(argv[1]) : 0;
   if (duration_ms == 0) {
     dprintf(2, "usage: vrrp-capture MILLISECONDS\n");
     return 64;

@@ -6,14 +6,16 @@ import { createReadStream } from 'node:fs';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { agentFact } from '../../host/facts/agent-status.ts';
 import {
-  buildUnpackCommands,
+  buildInstallSteps,
   CLEAR_UPLOAD_COMMANDS,
   findMissingReleaseParts,
+  START_TEST_STEP,
   UPLOAD_PATH,
 } from '../../host/operations/agent-release.ts';
 import { runCommand as command } from '../../host/operations/host-operation-interface.ts';
 import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
+import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
 import {
   type Archive,
@@ -61,13 +63,10 @@ async function stageRelease(run: Run, host: HostRun, { build, pack }: ReleaseBui
       ...(run.signal ? { signal: run.signal } : {}),
     });
     const result = await host.connection.runScript(
-      [
-        { name: 'agent release', commands: buildUnpackCommands(agent, release) },
-        { name: agentFact.name, text: agentFact.script(AGENT_QUERY) },
-      ],
+      [...buildInstallSteps(agent, release), { name: agentFact.name, text: agentFact.script(AGENT_QUERY) }],
       run.signal ? { signal: run.signal } : {},
     );
-    if (result.failed) throw createUnpackError(wanted.host, result.failed.stderr);
+    if (result.failed) throw createInstallError(wanted.host, result.failed);
     host.facts = { ...host.facts, agent: agentFact.parse(result.steps.at(-1)?.stdout ?? '') };
     host.ok += 1;
     host.changed += 1;
@@ -79,8 +78,14 @@ async function stageRelease(run: Run, host: HostRun, { build, pack }: ReleaseBui
   }
 }
 
-function createUnpackError(host: string, stderr: string): HostError {
+function createInstallError(host: string, { name, stderr }: StepResult): HostError {
   const cause = extractErrorCause(stderr);
+  if (name === START_TEST_STEP) {
+    return new HostError(host, `the new agent cannot run on this director, so it was not activated: ${cause}`, [
+      suggestRemedy(cause) ??
+        'Check the requirements for directors in docs/installation.md. If this host meets them, install lvsctl again.',
+    ]);
+  }
   return new HostError(host, `unpacking the agent failed: ${cause}`, [
     suggestRemedy(cause) ?? 'Run the command again.',
   ]);

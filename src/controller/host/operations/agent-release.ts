@@ -1,5 +1,6 @@
 /** Installs, activates and cleans up agent releases on a director. */
 import type { Command } from '../../transport/shell/command.ts';
+import type { Step } from '../../transport/shell/script-step-types.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
@@ -35,12 +36,58 @@ export interface ReleaseHashes {
   readonly vrrpParts: string;
 }
 
+/** The step that fails if a program of the release cannot run on the director. */
+export const START_TEST_STEP = 'start test';
+
+/**
+ * Returns the steps that turn an upload into a complete release. The programs are tested at their final path, because
+ * fapolicyd and SELinux decide by path. The stamp comes last: a folder without it is never activated.
+ */
+export function buildInstallSteps(agent: AgentFacts, { hash, node, vrrpParts }: ReleaseHashes): Step[] {
+  const folder = `${AGENT_PATHS.releases}/${hash}`;
+  const content = `${hash}\n${node}\n${vrrpParts}\n`;
+  return [
+    { name: 'agent release', commands: buildUnpackCommands(agent, folder, node) },
+    { name: START_TEST_STEP, commands: [buildStartTest(folder)] },
+    {
+      name: 'release stamp',
+      commands: [{ kind: 'write', path: `${folder}/stamp`, mode: 0o644, content }, runCommand('sync', '-f', folder)],
+    },
+  ];
+}
+
+/**
+ * Starts every program once. An upgrade does not restart them all, so a broken one could otherwise go unnoticed until
+ * the next boot. Without arguments, a C program exits with its code for wrong usage. LD_BIND_NOW makes the loader look
+ * up every symbol at once, and SELinux may forbid Node's JIT compiler.
+ */
+const START_TEST = `export LD_BIND_NOW=1
+try() {
+  name=$1 wanted=$2; shift 2
+  said=$("$@" 2>&1 </dev/null); code=$?
+  [ $code != $wanted ] || return 0
+  echo "$name exited with code $code: $(echo "$said" | grep -m 1 '^[A-Za-z]*Error' || echo "$said" | head -n 1)" >&2
+  rm -rf "$0"; exit 1
+}
+try twin 5 "$0/twin"
+try stdio 5 "$0/stdio"
+try lvs-run 125 "$0/lvs-run"
+for f in vrrp.mjs agent.mjs; do try "node $f" 0 "$0/node" --jitless "$0/$f" --start-test; done`;
+
+/** Generous, for a director under emulation. */
+const START_TEST_SECONDS = 180;
+
+/** The command removes the folder of a release that fails. */
+export function buildStartTest(folder: string): Command {
+  const limit = { seconds: START_TEST_SECONDS, message: `its programs did not start within ${START_TEST_SECONDS} s` };
+  return { kind: 'run', argv: ['sh', '-c', START_TEST, folder], limit, extraTimeMs: START_TEST_SECONDS * 1000 };
+}
+
 /**
  * Returns commands that unpack an upload, verify every hash, flush it to disk and rename it into place. Without the
  * flush, a power failure could leave a release that looks complete but has empty files (ext4 delays allocation).
  */
-export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vrrpParts }: ReleaseHashes): Command[] {
-  const final = `${AGENT_PATHS.releases}/${release}`;
+function buildUnpackCommands(agent: AgentFacts, final: string, node: string): Command[] {
   const releaseWithSameNode = agent.nodes[node];
   return [
     runCommand('rm', '-rf', STAGING_FOLDER, final),
@@ -53,10 +100,8 @@ export function buildUnpackCommands(agent: AgentFacts, { hash: release, node, vr
       ? []
       : [runCommand('ln', '-f', `${AGENT_PATHS.releases}/${releaseWithSameNode}/node`, `${STAGING_FOLDER}/node`)]),
     runCommand('sh', '-c', releaseWithSameNode === undefined ? VERIFY : VERIFY_WITHOUT_NODE, STAGING_FOLDER),
-    { kind: 'write', path: `${STAGING_FOLDER}/stamp`, mode: 0o644, content: `${release}\n${node}\n${vrrpParts}\n` },
     runCommand('sync', '-f', STAGING_FOLDER),
     runCommand('mv', '-T', STAGING_FOLDER, final),
-    runCommand('sync', '-f', AGENT_PATHS.releases),
   ];
 }
 

@@ -5,7 +5,7 @@ import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/cont
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import {
   agentReleaseOperation,
-  buildUnpackCommands,
+  buildInstallSteps,
   findMissingReleaseParts,
 } from '../../../../src/controller/host/operations/agent-release.ts';
 import { agentOperation, buildAgentRequest } from '../../../../src/controller/host/operations/agent-service.ts';
@@ -563,12 +563,15 @@ describe('operations', () => {
 const NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
 
 describe('agent release', () => {
+  const renderInstall = (agent) =>
+    buildInstallSteps(agent, NAMES).flatMap(({ commands }) => commands.map(renderForDisplay));
+
   it('is uploaded without Node if another release has the same binary', () => {
     const installed = runningAgent({ current: 'aa', releases: ['aa'], nodes: { '22': 'aa' } });
     expect(findMissingReleaseParts(installed, 'bb', '22')).toBe('all but node');
     expect(findMissingReleaseParts(installed, 'bb', '33')).toBe('all');
     expect(findMissingReleaseParts(installed, 'aa', '22')).toBe('nothing');
-    expect(buildUnpackCommands(installed, NAMES).map(renderForDisplay)).toEqual(
+    expect(renderInstall(installed)).toEqual(
       expect.arrayContaining([
         'ln -f /opt/lvs-agent/releases/aa/node /opt/lvs-agent/incoming/node',
         expect.stringContaining('grep -vx ".*  node" manifest | sha256sum -c'),
@@ -576,14 +579,10 @@ describe('agent release', () => {
     );
   });
 
-  it('is renamed into place last, after verification and writing the stamp', () => {
-    const commands = buildUnpackCommands(runningAgent({ nodes: {} }), NAMES).map(renderForDisplay);
-    const [verify, stamp, rename] = ['sha256sum -c', '/stamp', 'mv -T'].map((word) =>
-      commands.findIndex((command) => command.includes(word)),
+  it('gets its stamp last, after it is verified, flushed and tested at its final path', () => {
+    expect(renderInstall(runningAgent({ nodes: {} })).join()).toMatch(
+      /sha256sum -c.*sync -f.*mv -T.*--start-test.*releases\/bb\/stamp/s,
     );
-    expect(verify).toBeGreaterThan(0);
-    expect(stamp).toBeGreaterThan(verify!);
-    expect(rename).toBeGreaterThan(stamp!);
   });
 });
 
