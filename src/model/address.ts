@@ -15,7 +15,8 @@ export type Family = 4 | 6;
  * IPv4 forms and leading zeros are rejected.
  */
 export function parseAddress(text: string): Address | undefined {
-  if (ipaddr.IPv4.isValidFourPartDecimal(text)) return text as Address;
+  // The library rejects a text by throwing and catching an error, which is slow.
+  if (/^[\d.]{7,15}$/.test(text) && ipaddr.IPv4.isValidFourPartDecimal(text)) return text as Address;
   if (!text.includes(':') || text.includes('%') || !ipaddr.IPv6.isValid(text)) return undefined;
   return ipaddr.IPv6.parse(text).toRFC5952String() as Address;
 }
