@@ -4,6 +4,7 @@
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { ensureImage } from '../../../vm-lab/image.ts';
@@ -12,6 +13,8 @@ import { chooseProcessor } from '../../../vm-lab/processor-affinity.ts';
 import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
+/** The machine's memory is a file in $TMPDIR that must be executable. Docker mounts /dev/shm with noexec. */
+const WITH_TMPFS = 'mkdir "$TMPDIR"; mount -t tmpfs uml "$TMPDIR"; exec "$@"';
 
 /**
  * Runs a TypeScript program of this repository as root on a kernel with IPVS.
@@ -26,7 +29,8 @@ export async function runInUml(
   env: Readonly<Record<string, string>> = {},
 ): Promise<unknown> {
   const disk = await ensureImage(SILENT_PROGRESS);
-  const folder = await mkdtemp('/dev/shm/uml-');
+  const folder = await mkdtemp(join(tmpdir(), 'uml-'));
+  const memory = join(folder, 'memory');
   const node = join('/host', ROOT, `node_modules/node-linux-${process.arch}/bin/node`);
   const steps = [
     'export PATH=/usr/sbin:/usr/bin:/sbin:/bin',
@@ -41,7 +45,7 @@ export async function runInUml(
     'poweroff -ff',
   ];
   const args = [
-    `ubd0=${join(folder, 'cow')},${disk}`,
+    `ubd0=${join(memory, 'cow')},${disk}`,
     'root=/dev/ubda',
     'rw',
     'mem=384M',
@@ -58,13 +62,14 @@ export async function runInUml(
   try {
     await buildWorkaround(folder);
     const pinning = ['--cpu-list', String(await chooseProcessor(folder, 'lb1'))];
-    const { all } = await execa('taskset', [...pinning, ...(await getWorkaroundPrefix(folder)), 'linux.uml', ...args], {
+    const machine = ['taskset', ...pinning, ...(await getWorkaroundPrefix(folder)), 'linux.uml', ...args];
+    const { all } = await execa('unshare', ['--map-root-user', '--mount', 'sh', '-ec', WITH_TMPFS, 'sh', ...machine], {
       all: true,
       reject: false,
       stdin: 'ignore',
       timeout: timeoutMs,
       killSignal: 'SIGKILL',
-      env: { TMPDIR: '/dev/shm' },
+      env: { TMPDIR: memory },
     });
     const result = /^RESULT (.*)$/m.exec(all.replaceAll('\r', ''))?.[1];
     if (result === undefined) throw new Error(`the virtual machine printed no RESULT line; console output:\n${all}`);
