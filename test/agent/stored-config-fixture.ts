@@ -41,7 +41,7 @@ ${names.map((name, index) => `  ${name}: { rip: 127.0.0.${21 + index}, weight: $
 vrrp:
   public: { vrid: 51, vips: [10.77.1.100], prefer: [lb1, lb2]${instance} }
 ${top}
-check_defaults: { interval: 100ms, timeout: 150ms, retries: 1, retry_delay: 20ms, rise: 2, warmup: 10ms }
+check_defaults: { interval: 100ms, timeout: 5s, retries: 1, retry_delay: 20ms, rise: 2, warmup: 10ms }
 services:
   http:
     listen: ${listen}

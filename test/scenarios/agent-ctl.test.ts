@@ -1,4 +1,5 @@
 /** Tests `lvs-agent ctl`, the command that an operator runs on the director itself. */
+import { statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCtl } from '../../src/agent/api/ctl-command.ts';
 import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
@@ -23,6 +24,13 @@ async function ctl(...argv: string[]) {
   return { code, ...output };
 }
 
+it('uses a socket that only root can open, of an agent that tells systemd when it is ready and when it stops', async () => {
+  expect(statSync(agent.socket).mode & 0o777).toBe(0o600);
+  expect(agent.manager.notifications).toContain('READY=1');
+  await agent.stop();
+  expect(agent.manager.notifications).toContain('STOPPING=1');
+});
+
 it('prints the state, and drains and undrains a realserver', async () => {
   const { code, stdout } = await ctl('status');
   expect([code, JSON.parse(stdout).director]).toEqual([0, 'lb1']);
@@ -37,7 +45,7 @@ describe('ctl drain', () => {
     const servers = [await agent.realserver(1), await agent.realserver(2)];
     const topology = webTopology({ ports: servers.map(({ port }) => port) });
     await agent.request('PUT', '/v1/config', storedConfig(topology, { generation: 2, hash: 'hash-2' }));
-    await expect.poll(() => agent.weights(), { timeout: 10_000 }).toBe(WEIGHTS);
+    await expect.poll(() => agent.weights()).toBe(WEIGHTS);
   });
 
   it('refuses to drain the last realserver without --force', async () => {
@@ -58,7 +66,7 @@ describe('ctl drain', () => {
     const count = (active: number) => agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active });
     count(3);
     const waiting = ctl('drain', 'web1', '--wait');
-    await expect.poll(() => agent.weights(), { timeout: 5_000 }).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
+    await expect.poll(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
     count(0);
     const { code, stdout } = await waiting;
     expect([code, JSON.parse(stdout)]).toMatchObject([
@@ -98,7 +106,7 @@ it('holds and releases one instance or all instances', async () => {
 
 it('hands over the MASTER role and waits for the result', async () => {
   const vrrp = await agent.startVrrp();
-  await expect.poll(() => vrrp.connections, { timeout: 5_000 }).toBe(1);
+  await expect.poll(() => vrrp.connections).toBe(1);
   const report = (more: Partial<InstanceState>): void =>
     vrrp.send({
       type: 'report',
@@ -106,10 +114,10 @@ it('hands over the MASTER role and waits for the result', async () => {
       instances: [instanceState(more) as InstanceReport],
     });
   report({});
-  await expect.poll(async () => (await agent.state()).vrrp.alive, { timeout: 5_000 }).toBe(true);
+  await expect.poll(async () => (await agent.state()).vrrp.alive).toBe(true);
   const handover = ctl('failover', 'public');
   await expect
-    .poll(() => vrrp.received.at(-1), { timeout: 5_000 })
+    .poll(() => vrrp.received.at(-1))
     .toEqual({ type: 'yield', instance: 'public', cause: 'failover requested by an operator' });
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
   report({ state: 'BACKUP', cause: 'handed over', master: '10.77.1.12' });
@@ -119,10 +127,10 @@ it('hands over the MASTER role and waits for the result', async () => {
     { instance: 'public', state: 'BACKUP', cause: 'handed over', master: '10.77.1.12' },
   ]);
   report({});
-  await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.state, { timeout: 5_000 }).toBe('MASTER');
+  await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('MASTER');
   const failedHandover = ctl('failover', 'public');
   report({ handingOver: { since: 1, deadline: 2, cause: 'x' } });
-  await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.handingOver, { timeout: 5_000 }).toBeDefined();
+  await expect.poll(async () => (await agent.state()).vrrp.instances[0]?.handingOver).toBeDefined();
   setTimeout(() => report({ cause: 'still MASTER: no BACKUP took over' }), 600);
   expect(await failedHandover).toMatchObject({ code: 1, stderr: expect.stringContaining('no BACKUP took over') });
   expect(await ctl('failover', 'gone')).toMatchObject({

@@ -1,22 +1,20 @@
-/** Tests notify commands and alerts through the whole agent, with real scripts, a real mail server and a webhook. */
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { Alert } from '../../src/model/status/alert.ts';
 import type { AgentEvent } from '../../src/model/status/event.ts';
-import { AgentFixture, type FakeVrrp, type Realserver } from '../agent/agent-fixture.ts';
+import { AgentFixture } from '../agent/agent-fixture.ts';
+import type { Realserver } from '../agent/fake-kernel-agent.ts';
+import type { FakeVrrp } from '../agent/fake-vrrp.ts';
 import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
 import { instanceState } from '../controller/host/facts/agent-state-fixture.ts';
 import { SmtpServer } from './smtp-server.ts';
 import { WebhookServer } from './webhook-server.ts';
 
-/** Alerts are batched for 2 s before a mail is sent, and each step can take as long again on a busy machine. */
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
 const [PASSWORD, TOKEN] = ['hunter2', 't0ken'];
 
 let agent: AgentFixture;
@@ -54,24 +52,21 @@ const alerts = () => readdirSync(join(agent.folder, 'alerts'));
 /** Starts the agent with this topology, and waits until it has received `state` from the fake VRRP process. */
 async function startAgent(topology: string, state: State = 'BACKUP'): Promise<void> {
   await agent.start();
-  // A probe that times out on a busy machine would raise an alert.
-  const patient = topology.replace('timeout: 150ms', 'timeout: 10s');
-  expect(await agent.request('PUT', '/v1/config', storedConfig(patient))).toMatchObject({ status: 200 });
+  expect(await agent.request('PUT', '/v1/config', storedConfig(topology))).toMatchObject({ status: 200 });
   await waitForVrrpState(state);
 }
 async function waitForVrrpState(state: State): Promise<void> {
-  await eventually(async () => {
-    report(state);
-    return (await agent.state()).vrrp.instances[0]?.state;
-  }).toBe(state);
+  await expect
+    .poll(async () => {
+      report(state);
+      return (await agent.state()).vrrp.instances[0]?.state;
+    })
+    .toBe(state);
 }
 
 describe('a notify command', { tags: ['root'] }, () => {
   let folder: string;
   let topology: string;
-  beforeAll(() => {
-    execFileSync(process.execPath, [join(import.meta.dirname, '../../bin/build-native.ts')], { stdio: 'ignore' });
-  }, 60_000);
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'notices-'));
     chmodSync(folder, 0o755);
@@ -97,7 +92,7 @@ echo end >>${folder}/log
     await startAgent(topology);
     sendTransition('BACKUP', 'MASTER');
     sendTransition('MASTER', 'FAULT');
-    await eventually(() => scriptLog().length).toBe(12);
+    await expect.poll(() => scriptLog().length).toBe(12);
     expect(scriptLog().filter((_line, index) => index % 2 === 1)).toEqual(Array(6).fill('end'));
     expect(beginLines()).toEqual([
       'begin backup [nobody public >BACKUP as found]',
@@ -121,18 +116,18 @@ echo end >>${folder}/log
 
   it('does not run again after an agent restart unless the state has changed', async () => {
     await startAgent(topology, 'MASTER');
-    await eventually(() => scriptLog().length).toBe(4);
+    await expect.poll(() => scriptLog().length).toBe(4);
     await agent.restart();
     await waitForVrrpState('MASTER');
     await agent.restart();
     await waitForVrrpState('BACKUP');
-    await eventually(() => scriptLog().length).toBe(8);
+    await expect.poll(() => scriptLog().length).toBe(8);
     expect(beginLines().map((line) => line.split(' ')[1])).toEqual(['master', 'any', 'backup', 'any']);
   });
 
   it('runs for STOP before the agent exits permanently', async () => {
     await startAgent(topology, 'MASTER');
-    await eventually(() => scriptLog().length).toBe(4);
+    await expect.poll(() => scriptLog().length).toBe(4);
     writeFileSync(join(agent.folder, 'handover'), '');
     const stopped = agent.stop();
     sendTransition('MASTER', 'INIT');
@@ -146,9 +141,11 @@ echo end >>${folder}/log
   it('is not run as root if other users can modify it', async () => {
     chmodSync(join(folder, 'script'), 0o777);
     await startAgent(topology.replace('user: nobody', 'user: root'), 'MASTER');
-    await eventually(async () => (await events()).filter(({ kind }) => kind === 'notify').at(-1)?.message).toBe(
-      `notify command "any" for public (MASTER) failed: refusing to run ${folder}/script as root: ${folder}/script can be modified by a non-root user`,
-    );
+    await expect
+      .poll(async () => (await events()).filter(({ kind }) => kind === 'notify').at(-1)?.message)
+      .toBe(
+        `notify command "any" for public (MASTER) failed: refusing to run ${folder}/script as root: ${folder}/script can be modified by a non-root user`,
+      );
     expect(scriptLog()).toEqual([]);
   });
 });
@@ -195,14 +192,14 @@ describe('alerts', () => {
     sendTransition('BACKUP', 'MASTER');
     sendTransition('MASTER', 'FAULT');
     sendTransition('FAULT', 'BACKUP');
-    await eventually(() => mail.received.length).toBe(1);
+    await expect.poll(() => mail.received.length).toBe(1);
     expect(posted.map(({ from, to, cause }) => `${from} → ${to} (${cause})`)).toEqual([
       'BACKUP → MASTER (from BACKUP)',
       'MASTER → FAULT (from MASTER)',
       'FAULT → BACKUP (from FAULT)',
     ]);
     expect(mail.received[0]).toMatchObject({ helo: 'lb1', login: `lvs:${PASSWORD}`, to: ['ops@example.com'] });
-    await eventually(alerts).toEqual([]);
+    await expect.poll(alerts).toEqual([]);
     expect((await events()).filter(({ kind }) => kind === 'alert').map(({ message }) => message)).toContain(
       `sent 3 alerts by mail to 127.0.0.1:${mail.port}`,
     );
@@ -216,7 +213,7 @@ describe('alerts', () => {
     sendTransition('BACKUP', 'MASTER');
     const wait =
       /cannot send 1 alert by (mail|webhook) to 127\.0\.0\.1:\d+: (connect ECONNREFUSED|the webhook returned HTTP 503)/;
-    await eventually(async () => (await agent.state()).alarms.filter((alarm) => wait.test(alarm)).length).toBe(2);
+    await expect.poll(async () => (await agent.state()).alarms.filter((alarm) => wait.test(alarm)).length).toBe(2);
     expect(alerts()).toHaveLength(1);
     const spooled = readFileSync(join(agent.folder, 'alerts', alerts()[0]!), 'utf8');
     await agent.stop();
@@ -224,9 +221,9 @@ describe('alerts', () => {
     isHookDown = false;
     await agent.start();
     await waitForVrrpState('MASTER');
-    await eventually(() => mail.received.length).toBe(1);
-    await eventually(() => posted.map(({ to, late }) => [to, late])).toEqual([['MASTER', false]]);
-    await eventually(alerts).toEqual([]);
+    await expect.poll(() => mail.received.length).toBe(1);
+    await expect.poll(() => posted.map(({ to, late }) => [to, late])).toEqual([['MASTER', false]]);
+    await expect.poll(alerts).toEqual([]);
     for (const text of [spooled, ...agent.lines, JSON.stringify(await events()), JSON.stringify(await agent.state())])
       for (const secret of [PASSWORD, Buffer.from(PASSWORD).toString('base64'), TOKEN])
         expect(text).not.toContain(secret);
@@ -234,16 +231,16 @@ describe('alerts', () => {
 
   it('report a transition that happened while the agent was down', async () => {
     await startAgent(topology);
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
+    await expect.poll(() => agent.weights()).toBe('127.0.0.21:80=1');
     await agent.restart();
     await waitForVrrpState('MASTER');
-    await eventually(() => posted.map(({ from, to, late }) => [from, to, late])).toEqual([['BACKUP', 'MASTER', true]]);
+    await expect.poll(() => posted.map(({ from, to, late }) => [from, to, late])).toEqual([['BACKUP', 'MASTER', true]]);
   });
 
   it('are sent immediately when the agent stops permanently', async () => {
     await startAgent(topology);
     sendTransition('BACKUP', 'MASTER');
-    await eventually(() => posted.length).toBe(1);
+    await expect.poll(() => posted.length).toBe(1);
     writeFileSync(join(agent.folder, 'handover'), '');
     const stopped = agent.stop();
     sendTransition('MASTER', 'INIT');
@@ -255,14 +252,14 @@ describe('alerts', () => {
 
   it('report when a realserver and its service go down and recover', async () => {
     await startAgent(topology);
-    await eventually(() => realserver.requests).toBeGreaterThan(1);
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
+    await expect.poll(() => realserver.requests).toBeGreaterThan(1);
+    await expect.poll(() => agent.weights()).toBe('127.0.0.21:80=1');
     realserver.behaviour = 'fail';
     const summaries = () => posted.map(({ kind, name, from, to }) => `${kind} ${name}: ${from} → ${to}`);
-    await eventually(summaries).toEqual(['realserver web1: up → down', 'service http: up → down']);
+    await expect.poll(summaries).toEqual(['realserver web1: up → down', 'service http: up → down']);
     expect(posted[0]?.cause).toMatch(/^127\.0\.0\.21:\d+ answered 502/);
     realserver.behaviour = 'serve';
-    await eventually(() => summaries().slice(2)).toEqual(['realserver web1: down → up', 'service http: down → up']);
+    await expect.poll(() => summaries().slice(2)).toEqual(['realserver web1: down → up', 'service http: down → up']);
   });
 });
 
@@ -281,13 +278,13 @@ describe('a webhook of a service', () => {
   it('raises an alarm when it rejects the default body, until an alert in its own format arrives', async () => {
     hook.reply = ({ body }) => ('text' in body ? { body: 'ok' } : { status: 400, body: 'no_text' });
     await startAgent(toTopology('format: json'), 'MASTER');
-    await eventually(listAlarms).toEqual([expect.stringContaining('HTTP 400 (no_text)')]);
+    await expect.poll(listAlarms).toEqual([expect.stringContaining('HTTP 400 (no_text)')]);
     await agent.restart();
     await waitForVrrpState('MASTER');
     await agent.request('PUT', '/v1/config', storedConfig(toTopology('format: slack'), { generation: 2, hash: '2' }));
     expect(await listAlarms()).toHaveLength(1);
     sendTransition('MASTER', 'FAULT');
-    await eventually(listAlarms).toEqual([]);
+    await expect.poll(listAlarms).toEqual([]);
     expect(hook.received.map(({ body }) => body.text).join()).toContain('public is FAULT on lb1');
   });
 
@@ -296,14 +293,14 @@ describe('a webhook of a service', () => {
       hook.received.map(({ body }) => `${body.event_action} ${body.dedup_key.split('/').at(-1)}`);
     realserver.behaviour = 'fail';
     await startAgent(toTopology('format: pagerduty, routing_key: k3y'));
-    await eventually(listEvents).toEqual(['trigger web1', 'trigger http']);
+    await expect.poll(listEvents).toEqual(['trigger web1', 'trigger http']);
     await agent.restart();
     const { requests } = realserver;
-    await eventually(() => realserver.requests).toBeGreaterThan(requests + 3);
+    await expect.poll(() => realserver.requests).toBeGreaterThan(requests + 3);
     await agent.stop();
     expect(listEvents().filter((event) => event.startsWith('resolve'))).toEqual([]);
     realserver.behaviour = 'serve';
     await agent.start();
-    await eventually(() => listEvents().slice(-2)).toEqual(['resolve web1', 'resolve http']);
+    await expect.poll(() => listEvents().slice(-2)).toEqual(['resolve web1', 'resolve http']);
   });
 });

@@ -1,14 +1,14 @@
 /** Tests the routes with which `lvsctl apply` judges a new configuration and undoes it. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { AgentFixture } from '../agent-fixture.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { runUntil } from '../../virtual-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 beforeEach(async () => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   await agent.start();
 });
-afterEach(() => agent.end());
 
 it('restores a configuration with its older generation, also for the next start', async () => {
   const previous = storedConfig(webTopology({ ports: [1] }), { generation: 4, hash: 'previous' });
@@ -20,10 +20,10 @@ it('restores a configuration with its older generation, also for the next start'
 });
 
 it('runs a new check without its warm-up, and only once', async () => {
-  const { port } = await agent.realserver(1);
+  const { port } = agent.realserver(1);
   const topology = webTopology({ ports: [port] }).replace('warmup: 10ms', 'warmup: 1d');
   await agent.request('PUT', '/v1/config', storedConfig(topology));
   expect(await agent.request('POST', '/v1/checks/run', {})).toMatchObject({ json: { started: 1 } });
-  await expect.poll(async () => (await agent.state()).checks[0]?.verdict, { timeout: 10_000 }).toBe('up');
+  await runUntil(async () => (await agent.state()).checks[0]?.verdict).toBe('up');
   expect(await agent.request('POST', '/v1/checks/run', {})).toMatchObject({ json: { started: 0 } });
 });

@@ -1,16 +1,16 @@
-/** Tests that the agent remembers which services have served, with a fake kernel and a real web server. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { AgentFixture } from '../agent-fixture.ts';
+/** Tests that the agent remembers which services have served. */
+import { beforeEach, expect, it } from 'vitest';
+import { runUntil } from '../../virtual-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 let generation = 0;
 
 beforeEach(async () => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   await agent.start();
 });
-afterEach(() => agent.end());
 
 function configure(topology: string) {
   generation += 1;
@@ -18,19 +18,19 @@ function configure(topology: string) {
 }
 
 async function readWhenChecksAre(verdict: string) {
-  await expect.poll(async () => (await agent.state()).checks[0]?.verdict).toBe(verdict);
+  await runUntil(async () => (await agent.state()).checks[0]?.verdict).toBe(verdict);
   return (await agent.state()).neverServed;
 }
 
 it('remembers a service that has served across a restart and a rename, until its address changes', async () => {
-  const web = await agent.realserver(1);
+  const web = agent.realserver(1);
   const topology = webTopology({ ports: [web.port] });
   web.behaviour = 'fail';
   await configure(topology);
   expect(await readWhenChecksAre('down')).toEqual(['http']);
 
   web.behaviour = 'serve';
-  await expect.poll(async () => (await agent.state()).neverServed).toEqual([]);
+  await runUntil(async () => (await agent.state()).neverServed).toEqual([]);
 
   web.behaviour = 'fail';
   await agent.restart();

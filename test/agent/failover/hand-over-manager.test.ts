@@ -1,15 +1,15 @@
-/** Tests the supervisor's part of a hand-over, with a real control socket, a fake kernel and a fake VRRP process. */
-import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
-import { AgentFixture, type FakeVrrp } from '../agent-fixture.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import type { FakeVrrp } from '../fake-vrrp.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 let vrrp: FakeVrrp;
 const RELAY = { type: 'relay', instance: 'public', to: '10.77.1.12' } as const;
 /** The relay service of the instance, which uses the last mark of the reserved range. */
@@ -24,16 +24,14 @@ const KERNEL = {
 const MARKS = [{ address: '10.77.1.100', protocol: 'tcp', port: 80, mark: 0x4c56_ffff, midstream: true }];
 
 beforeEach(async () => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   for (const [name, value] of Object.entries(KERNEL)) agent.sysctls.values.set(`net.ipv4.vs.${name}`, value);
-  vrrp = await agent.startVrrp();
+  vrrp = agent.startVrrp();
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] })));
-  await eventually(() => vrrp.connections).toBe(1);
+  await runUntil(() => vrrp.connections).toBe(1);
 });
-afterEach(() => agent.end());
 
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 const keys = async (): Promise<string[]> => (await agent.ipvs.read()).map(({ service }) => serviceKey(service.id));
 const settings = (): Record<string, string | undefined> =>
   Object.fromEntries(Object.keys(KERNEL).map((name) => [name, agent.sysctls.read(`net.ipv4.vs.${name}`)]));
@@ -50,7 +48,7 @@ function sendTransition(to: string): void {
 async function prepareRelay(): Promise<void> {
   report({});
   vrrp.send(RELAY);
-  await eventually(ready).toBe(1);
+  await runUntil(ready).toBe(1);
 }
 
 describe('the new MASTER', () => {
@@ -60,7 +58,7 @@ describe('the new MASTER', () => {
     expect(agent.firewall.rules).toEqual(MARKS);
     expect(settings()).toEqual({ ...KERNEL, sloppy_tcp: '1', sync_persist_mode: '1' });
     agent.ipvs.setCounters(KEY, '10.77.1.12:0', { active: 4 });
-    await eventually(async () => (await agent.state()).relays).toMatchObject([
+    await runUntil(async () => (await agent.state()).relays).toMatchObject([
       { instance: 'public', to: '10.77.1.12', connections: 4 },
     ]);
     expect((await agent.state()).ipvs.services.map(({ name }) => name)).toEqual(['http']);
@@ -85,8 +83,8 @@ describe('the new MASTER', () => {
     sendTransition('MASTER');
     agent.ipvs.setCounters(KEY, '10.77.1.12:0', { active: 4 });
     sendTransition('BACKUP');
-    await eventually(keys).not.toContain(KEY);
-    await eventually(settings).toEqual(KERNEL);
+    await runUntil(keys).not.toContain(KEY);
+    await runUntil(settings).toEqual(KERNEL);
     expect((await agent.state()).relays).toBeUndefined();
     expect((await agent.state()).ipvs.leaving).toEqual([]);
     // The marks stay, because this director may become MASTER again.
@@ -118,29 +116,29 @@ describe('the new MASTER', () => {
 
   it('removes a relay left by a previous process, even though no file records it', async () => {
     await prepareRelay();
-    expect(readFileSync(join(agent.folder, 'table.json'), 'utf8')).not.toContain('fwm');
+    expect(agent.fs.readFileSync(join(agent.folder, 'table.json'), 'utf8')).not.toContain('fwm');
     await agent.stop();
-    writeFileSync(join(agent.folder, 'relays.json'), '[]');
+    agent.fs.writeFileSync(join(agent.folder, 'relays.json'), '[]');
     await agent.start();
-    await eventually(keys).not.toContain(KEY);
+    await runUntil(keys).not.toContain(KEY);
   });
 
   it('removes an expired relay after a restart and restores the sysctls', async () => {
     await prepareRelay();
     await agent.stop();
     const path = join(agent.folder, 'relays.json');
-    const orders = JSON.parse(readFileSync(path, 'utf8')) as { since: number }[];
-    writeFileSync(path, JSON.stringify(orders.map((order) => ({ ...order, since: order.since - 600_000 }))));
+    const orders = JSON.parse(agent.fs.readFileSync(path, 'utf8')) as { since: number }[];
+    agent.fs.writeFileSync(path, JSON.stringify(orders.map((order) => ({ ...order, since: order.since - 600_000 }))));
     await agent.start();
-    await eventually(keys).not.toContain(KEY);
-    await eventually(settings).toEqual(KERNEL);
+    await runUntil(keys).not.toContain(KEY);
+    await runUntil(settings).toEqual(KERNEL);
   });
 
   it('reports relay-ready immediately if there is nothing to relay', async () => {
     report({});
     vrrp.send({ ...RELAY, to: '10.77.1.99' });
     vrrp.send({ ...RELAY, to: 'nonsense' });
-    await eventually(ready).toBe(2);
+    await runUntil(ready).toBe(2);
     expect([settings(), await keys()]).toEqual([KERNEL, ['tcp 10.77.1.100:80']]);
   });
 
@@ -154,7 +152,7 @@ describe('the new MASTER', () => {
     await prepareRelay();
     expect(settings()['sloppy_tcp']).toBe('0');
     const warning = 'a hand-over to this director would drop connections: cannot mark packets: no firewall';
-    expect(JSON.stringify(await agent.events())).toContain(warning);
+    expect(agent.lines.join()).toContain(warning);
     expect((await agent.state()).ipvs.inSync).toBe(true);
   });
 
@@ -162,7 +160,7 @@ describe('the new MASTER', () => {
     agent.ipvs.loaded = false;
     report({});
     vrrp.send(RELAY);
-    await eventually(ready).toBe(1);
+    await runUntil(ready).toBe(1);
   });
 });
 
@@ -179,7 +177,7 @@ describe("the rule for this director's own sync messages", () => {
   it('causes a warning, and no failed apply, if it cannot be installed', async () => {
     agent.firewall.failure = new KernelError({ operation: 'run', target: 'nft', errno: 0, detail: 'not found' });
     expect((await configure('sync: { port: 8849 }')).status).toBe(200);
-    expect(JSON.stringify(await agent.events())).toContain('ipvs.sync_filter_failed');
+    expect(agent.lines.join()).toContain('ipvs.sync_filter_failed');
   });
 });
 
@@ -187,55 +185,55 @@ describe('the old MASTER', () => {
   const ends = (): number => vrrp.received.filter(({ type }) => type === 'end-lame-duck').length;
 
   it('keeps syncing by time, so that no late message revives a closed connection', async () => {
-    const { port } = await agent.realserver(1);
+    const { port } = agent.realserver(1);
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeDefined();
+    await runUntil(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeDefined();
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [port] }), { generation: 3 }));
     expect(settings()).toMatchObject({ sync_threshold: '0 0', sync_refresh_period: '10' });
   });
 
   it('with a packet threshold, syncs every relayed connection until its VIPs have no connections left', async () => {
     // Use a healthy realserver, because connections to a failed one change another sysctl.
-    const { port } = await agent.realserver(1);
+    const { port } = agent.realserver(1);
     const topology = webTopology({ ports: [port], top: 'sync: { threshold: [2, 50] }' });
     await agent.request('PUT', '/v1/config', storedConfig(topology, { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
-    await eventually(settings).toEqual({ ...KERNEL, sync_threshold: '0 1', sync_refresh_period: '0' });
+    await runUntil(settings).toEqual({ ...KERNEL, sync_threshold: '0 1', sync_refresh_period: '0' });
     expect(ends()).toBe(0);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 0, inactive: 1 });
     report({ lameDuckUntil: Date.now() + 600_000 });
     expect(ends()).toBe(0);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 0, inactive: 0 });
-    await eventually(() => {
+    await runUntil(() => {
       report({ lameDuckUntil: Date.now() + 600_000 });
       return ends();
     }).toBeGreaterThan(0);
     report({});
-    await eventually(settings).toEqual(KERNEL);
+    await runUntil(settings).toEqual(KERNEL);
   });
 
   it('stays MASTER until a peer takes over, and logs the outcome', async () => {
     report({ state: 'MASTER', handingOver: { since: 1, deadline: 2, cause: 'x' } });
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.handingOver?.cause).toBe('x');
+    await runUntil(async () => (await agent.state()).vrrp.instances[0]?.handingOver?.cause).toBe('x');
     vrrp.send({ type: 'hand-over', instance: 'public', outcome: 'kept', cause: 'no peer took over' });
-    const events = async (): Promise<string> => JSON.stringify(await agent.events());
-    await eventually(events).toContain(
+    const events = () => JSON.stringify(agent.events);
+    await runUntil(events).toContain(
       'public: the hand-over failed and this director is still MASTER: no peer took over',
     );
   });
 
   it('forwards operator requests to the VRRP process', async () => {
     report({ state: 'MASTER' });
-    await eventually(async () => (await agent.state()).vrrp.instances.length).toBe(1);
+    await runUntil(async () => (await agent.state()).vrrp.instances.length).toBe(1);
     for (const [path, message] of [
       ['/v1/yield', { type: 'yield', cause: 'failover requested by an operator' }],
       ['/v1/lame-duck/end', { type: 'end-lame-duck' }],
     ] as const) {
       expect(await agent.request('POST', path, { instance: 'public' })).toMatchObject({ status: 200 });
-      await eventually(() => vrrp.received).toContainEqual({ instance: 'public', ...message });
+      await runUntil(() => vrrp.received).toContainEqual({ instance: 'public', ...message });
       expect(await agent.request('POST', path, { instance: 'gone' })).toMatchObject({ status: 404 });
     }
   });
@@ -244,22 +242,23 @@ describe('the old MASTER', () => {
 it('on_stop: flush keeps the table until the VRRP process has handed over its roles', async () => {
   const flushing = webTopology({ ports: [1], top: 'ipvs: { on_stop: flush }' });
   await agent.request('PUT', '/v1/config', storedConfig(flushing, { generation: 2 }));
-  writeFileSync(join(agent.folder, 'handover'), '');
-  let isStopped = false;
-  const stopped = agent.stop().then(() => {
-    isStopped = true;
-  });
-  await eventually(() => agent.manager.notifications).toContain('STOPPING=1');
-  expect([isStopped, await keys()]).toEqual([false, ['tcp 10.77.1.100:80']]);
-  await vrrp.close();
-  await stopped;
+  agent.fs.writeFileSync(join(agent.folder, 'handover'), '');
+  report({ state: 'MASTER' });
+  await runUntil(async () => (await agent.state()).vrrp.instances.length).toBe(1);
+  let duringHandOver: string[];
+  setTimeout(async () => {
+    duringHandOver = await keys();
+    vrrp.close();
+  }, 2_000);
+  await agent.stop();
+  expect(duringHandOver).toEqual(['tcp 10.77.1.100:80']);
   expect(await keys()).toEqual([]);
 });
 
 it('a MASTER ends its stop only when the kernel must have sent its last sync message', async () => {
   report({ state: 'MASTER' });
-  await eventually(async () => (await agent.state()).vrrp.instances.length).toBe(1);
-  writeFileSync(join(agent.folder, 'handover'), '');
+  await runUntil(async () => (await agent.state()).vrrp.instances.length).toBe(1);
+  agent.fs.writeFileSync(join(agent.folder, 'handover'), '');
   const stopped = agent.stop();
   const handedOverMs = performance.now();
   vrrp.send({ type: 'transition', instance: 'public', from: 'MASTER', to: 'INIT', cause: 'stopped', at: 1 });

@@ -1,34 +1,31 @@
-/** Tests that the supervisor keeps what it knows about an instance when a configuration renames it. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { AgentFixture } from '../agent-fixture.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { runUntil } from '../../virtual-clock.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 beforeEach(async () => {
-  agent = new AgentFixture();
-  await agent.startVrrp();
+  agent = new VirtualAgent();
+  agent.startVrrp();
   await agent.start();
 });
-afterEach(() => agent.end());
 
-const readState = (name: string) => JSON.parse(readFileSync(join(agent.folder, name), 'utf8'));
-const eventually = (read) => expect.poll(read, { timeout: 10_000 });
+const readState = (name: string) => JSON.parse(agent.fs.readFileSync(join(agent.folder, name), 'utf8'));
 
 it('keeps the holds, the HMAC keys, the notified state and the only_when_master services', async () => {
-  const { port } = await agent.realserver(1);
+  const { port } = agent.realserver(1);
   const install = (name: string, generation: number, keyId: number) => {
     const instance = `, hmac: { key: "${keyId} hex:${'0a'.repeat(32)}" }`;
     const topology = webTopology({ ports: [port], instance, service: '    only_when_master: true' });
     return agent.request('PUT', '/v1/config', storedConfig(topology.replace('public:', `${name}:`), { generation }));
   };
-  await eventually(() => agent.vrrp.connections).toBe(1);
+  await runUntil(() => agent.vrrp.connections).toBe(1);
   await install('public', 1, 1);
   const instances = [instanceReport({ state: 'MASTER', vips: ['10.77.1.100'] })];
   agent.vrrp.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances });
-  await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
+  await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1');
   await agent.request('POST', '/v1/hold', { instance: 'public', owner: 'ann' });
 
   expect(await install('front', 2, 2)).toMatchObject({ status: 200 });

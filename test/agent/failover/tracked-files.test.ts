@@ -34,7 +34,7 @@ afterEach(() => {
 });
 
 const waitForState = (path: string, state: string): Promise<void> =>
-  vi.waitFor(() => expect(files.states()[path]).toBe(state), { timeout: 5_000 });
+  vi.waitFor(() => expect(files.states()[path]).toBe(state));
 /** Waits for a change that only polling can detect. */
 async function waitForStateAfterPoll(path: string, state: string): Promise<void> {
   clock.advance(5_000);

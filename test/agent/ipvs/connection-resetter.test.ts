@@ -10,6 +10,7 @@ import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import { parseConnectionLine } from '../../../src/model/ipvs-connection.ts';
+import { runThrough, startVirtualClock } from '../../virtual-clock.ts';
 import { FakeClosedConnections } from '../kernel/fakes/fake-closed-connections.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { createRuntime } from '../runtime-fixture.ts';
@@ -129,10 +130,11 @@ it('raises a weight before it lowers another', async () => {
 });
 
 it('keeps the realserver out of the table of a kernel that cannot flush', async () => {
+  startVirtualClock();
   const { ipvs, codes, reconcile } = await start();
   ipvs.canFlush = false;
-  await reconcile({ db: FAILED });
-  expect((await reconcile({ db: FAILED })).join()).not.toContain('21:5432');
+  await runThrough(reconcile({ db: FAILED }));
+  expect((await runThrough(reconcile({ db: FAILED }))).join()).not.toContain('21:5432');
   expect([ipvs.sysctls.get(EXPIRY), codes.includes('expire_failed')]).toEqual(['1', true]);
   await reconcile();
   expect(ipvs.sysctls.get(EXPIRY)).toBe('0');

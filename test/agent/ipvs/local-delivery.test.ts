@@ -1,15 +1,17 @@
 /** Tests the agent on a director that is also a realserver, with a fake kernel and a fake VRRP process. */
 
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { LocalDelivery } from '../../../src/agent/ipvs/local-delivery.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { AgentFixture, type FakeVrrp } from '../agent-fixture.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import type { FakeVrrp } from '../fake-vrrp.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
 const MARK = 0x4c00_0000;
 const KEY = `fwm ${MARK}`;
@@ -17,20 +19,18 @@ const MAC = '02:00:00:00:00:12';
 const RULE = { address: '10.77.1.100', protocol: 'tcp', port: 80, mark: MARK };
 const KERNEL = { sync_threshold: '2 50', sync_refresh_period: '10', expire_nodest_conn: '0' };
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 let vrrp: FakeVrrp;
 let generation = 0;
 
 beforeEach(async () => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   agent.macs.set('10.77.1.12', MAC);
   for (const [name, value] of Object.entries(KERNEL)) agent.sysctls.values.set(`net.ipv4.vs.${name}`, value);
-  vrrp = await agent.startVrrp();
+  vrrp = agent.startVrrp();
   await agent.start();
 });
-afterEach(() => agent.end());
 
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 10 });
 const localRules = () => agent.firewall.rules.filter(({ mark }) => mark === MARK);
 const sysctls = () =>
   Object.fromEntries(Object.keys(KERNEL).map((name) => [name, agent.sysctls.read(`net.ipv4.vs.${name}`)]));
@@ -52,7 +52,7 @@ function configure(keys = 'mode: dr') {
 }
 
 async function report(more: Partial<InstanceReport>) {
-  await eventually(() => vrrp.connections).toBe(1);
+  await runUntil(() => vrrp.connections).toBe(1);
   vrrp.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances: [instanceReport(more)] });
 }
 
@@ -61,7 +61,7 @@ it("delivers a peer's packets locally through a service that the state only coun
   expect(localRules()).toEqual([{ ...RULE, sourceMac: MAC }]);
   expect(await agent.weights(KEY)).toBe('10.77.1.11:0=1');
   agent.ipvs.setCounters(KEY, '10.77.1.11:0', { active: 3 });
-  await eventually(async () => (await agent.state()).ipvs).toMatchObject({
+  await runUntil(async () => (await agent.state()).ipvs).toMatchObject({
     delivered: 3,
     services: [{ name: 'http' }],
   });
@@ -81,14 +81,14 @@ it('installs the rules before the services', async () => {
 it('overrides the marks of a fwmark service and of the relay, and matches the tunnel device', async () => {
   await configure('mode: tun, fwmark: 5');
   await report({});
-  await eventually(() => agent.firewall.rules.map(({ mark }) => mark)).toEqual([5, 0x4c56_ffff, MARK, MARK]);
+  await runUntil(() => agent.firewall.rules.map(({ mark }) => mark)).toEqual([5, 0x4c56_ffff, MARK, MARK]);
   expect(localRules()).toContainEqual({ ...RULE, inputDevice: 'tunl0' });
 });
 
 it('follows a new MAC address of the peer, and keeps it while the peer is down', async () => {
   await configure();
   agent.macs.set('10.77.1.12', '02:00:00:00:00:99');
-  await eventually(localRules).toEqual([{ ...RULE, sourceMac: '02:00:00:00:00:99' }]);
+  await runUntil(localRules).toEqual([{ ...RULE, sourceMac: '02:00:00:00:00:99' }]);
   agent.macs.clear();
   await configure('mode: dr, scheduler: rr');
   expect(localRules()).toEqual([{ ...RULE, sourceMac: '02:00:00:00:00:99' }]);
@@ -102,7 +102,7 @@ it('rejects the configuration if the rules cannot be installed', async () => {
 it('goes on delivering after the host has left the service, until the other directors have drained it', async () => {
   const clock = new FakeClock();
   const delivery = new LocalDelivery({
-    ...createRuntime(),
+    ...createRuntime({ fs: agent.fs }),
     clock,
     journal: new Journal(() => {}, Date.now),
     runtimeFolder: agent.folder,
@@ -118,7 +118,7 @@ it('goes on delivering after the host has left the service, until the other dire
   expect(delivery.rules).toEqual([{ ...RULE, sourceMac: MAC }]);
   clock.stall(600_000);
   clock.advance(1);
-  await eventually(() => [delivery.rules, delivery.services]).toEqual([[], []]);
+  await runUntil(() => [delivery.rules, delivery.services]).toEqual([[], []]);
 });
 
 it('goes on delivering for a service that the host has left when the agent restarts', async () => {
@@ -133,8 +133,8 @@ it('goes on delivering for a service that the host has left when the agent resta
 it('syncs only the closing of connections while it is BACKUP, also with only_when_master', async () => {
   await configure('mode: dr, only_when_master: true');
   await report({ state: 'BACKUP' });
-  await eventually(sysctls).toEqual({ sync_threshold: '0 0', sync_refresh_period: '0', expire_nodest_conn: '1' });
-  await eventually(async () => [await agent.weights(), await agent.weights(KEY)]).toEqual(['none', '10.77.1.11:0=1']);
+  await runUntil(sysctls).toEqual({ sync_threshold: '0 0', sync_refresh_period: '0', expire_nodest_conn: '1' });
+  await runUntil(async () => [await agent.weights(), await agent.weights(KEY)]).toEqual(['none', '10.77.1.11:0=1']);
   await report({ state: 'MASTER' });
-  await eventually(sysctls).toEqual(KERNEL);
+  await runUntil(sysctls).toEqual(KERNEL);
 });

@@ -1,9 +1,10 @@
 /** Tests a realserver that is in one service with several ports, from the topology to the agent's table and reports. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { formatMetrics } from '../../../src/model/status/metrics.ts';
-import { AgentFixture } from '../agent-fixture.ts';
+import { runUntil } from '../../virtual-clock.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
 const buildTopology = (entries: string, mode = 'nat') => `
 cluster: test
@@ -36,15 +37,12 @@ describe('the topology', () => {
 });
 
 describe('the agent', () => {
-  const agent = new AgentFixture();
-  afterEach(() => agent.end());
-
   it('checks and reports each port separately, and drains all ports together', async () => {
-    const [first, second] = [await agent.realserver(1), await agent.realserver(1)];
-    const weights = () =>
-      expect.poll(async () => (await agent.weights()).split(' ').sort(), { timeout: 15_000, interval: 20 });
+    const agent = new VirtualAgent();
+    const [first, second] = [agent.realserver(1), agent.realserver(1)];
+    const weights = () => runUntil(async () => (await agent.weights()).split(' ').sort());
     const table = (a: number, b: number) => [`127.0.0.21:${first.port}=${a}`, `127.0.0.21:${second.port}=${b}`].sort();
-    await agent.startVrrp();
+    agent.startVrrp();
     await agent.start();
     const entries = `{ name: web1, port: ${first.port} }, { name: web1, port: ${second.port}, weight: 2 }`;
     await agent.request('PUT', '/v1/config', storedConfig(buildTopology(entries)));

@@ -1,11 +1,11 @@
-import { writeFileSync } from 'node:fs';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { SysctlMonitor } from '../../../src/agent/ipvs/sysctl-monitor.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { renderSysctlFile } from '../../../src/controller/host/desired/build-managed-files.ts';
-import { AgentFixture } from '../agent-fixture.ts';
+import { runUntil } from '../../virtual-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
 const SAVED = {
   'net.ipv4.ip_forward': '1',
@@ -14,21 +14,20 @@ const SAVED = {
   'net.ipv4.vs.sync_threshold': '0 0',
   'net.core.somaxconn': '4096',
 };
-let agent: AgentFixture;
+let agent: VirtualAgent;
 
 beforeEach(() => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   for (const [name, value] of Object.entries(SAVED)) agent.sysctls.values.set(name, value);
-  writeFileSync(agent.sysctlFile, renderSysctlFile(SAVED, {}));
+  agent.fs.writeFileSync(agent.sysctlFile, renderSysctlFile(SAVED, {}));
 });
-afterEach(() => agent.end());
 
 function createMonitor(path = agent.sysctlFile) {
   const lines: string[] = [];
   let nowMs = 0;
   const journal = new Journal((line) => lines.push(line), Date.now);
   const monitor = new SysctlMonitor(
-    createRuntime({ sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } }),
+    createRuntime({ fs: agent.fs, sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } }),
     (name) => agent.sysctls.read(name),
   );
   const checkLater = () => {
@@ -73,10 +72,9 @@ it("lists the alarm in the agent's state, but not the agent's own temporary valu
   await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] })));
   // The realserver fails its check. The agent turns on expire_nodest_conn while it still has connections.
   agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 1 });
-  const eventually = (read) => expect.poll(read, { timeout: 15_000 });
-  await eventually(() => agent.sysctls.read('net.ipv4.vs.expire_nodest_conn')).toBe('1');
+  await runUntil(() => agent.sysctls.read('net.ipv4.vs.expire_nodest_conn')).toBe('1');
   agent.sysctls.values.set('net.ipv4.ip_forward', '0');
-  await eventually(async () => (await agent.state()).alarms.filter((alarm) => alarm.includes('must be'))).toEqual([
+  await runUntil(async () => (await agent.state()).alarms.filter((alarm) => alarm.includes('must be'))).toEqual([
     expect.stringMatching(/^ip_forward is 0, must be 1: NAT is down\./),
   ]);
 });
@@ -86,6 +84,6 @@ it('restores net.ipv4.vs.conntrack at the second check, but only while the saved
   const checkAndRead = () => checkLater() && agent.sysctls.read('net.ipv4.vs.conntrack');
   agent.sysctls.values.set('net.ipv4.vs.conntrack', '0');
   expect([checkAndRead(), checkAndRead()]).toEqual(['0', '0']);
-  writeFileSync(agent.sysctlFile, renderSysctlFile({ 'net.ipv4.vs.conntrack': '1' }, {}));
+  agent.fs.writeFileSync(agent.sysctlFile, renderSysctlFile({ 'net.ipv4.vs.conntrack': '1' }, {}));
   expect([checkAndRead(), checkAndRead()]).toEqual(['0', '1']);
 });

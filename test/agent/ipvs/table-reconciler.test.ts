@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { runThrough, startVirtualClock } from '../../virtual-clock.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 
@@ -174,7 +175,8 @@ describe('a change of mode', () => {
   it('is completed with a warning if the kernel does not expire the connections', async () => {
     const { ipvs, reconciler, codes, list } = await start(buildTable({ forward: 'nat' }));
     ipvs.slowDeletions = 99;
-    await reconciler.reconcile(buildTable(), 'apply');
+    startVirtualClock();
+    await runThrough(reconciler.reconcile(buildTable(), 'apply'));
     expect(await list()).toEqual(Array(2).fill('dr weight 1, 3 connections'));
     expect(codes).toContain('expire_failed');
   });

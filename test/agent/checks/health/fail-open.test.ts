@@ -128,7 +128,7 @@ describe('fail-open', () => {
 
   it('takes its times from the slowest check', () => {
     const { config } = storedConfig(webTopology({ ports: [80, 80] }));
-    expect(computeFailOpenRules(config.services[0]!)).toEqual({ share: 0.8, windowMs: 400, settleMs: 350 });
+    expect(computeFailOpenRules(config.services[0]!)).toEqual({ share: 0.8, windowMs: 10_100, settleMs: 5_200 });
   });
 
   it('keeps only failing realservers that were up before, and none when all are up', () => {

@@ -1,4 +1,4 @@
-/** A fake {@link TcpConnector} built on Node's sockets. A callback decides where marked connections go. */
+/** A fake {@link TcpConnector} built on Node's sockets. */
 import { connect } from 'node:net';
 import type {
   ConnectOnlyHandlers,
@@ -9,21 +9,9 @@ import type {
   TcpTarget,
 } from '../../../../src/agent/kernel/tcp-connector.ts';
 
-export interface FakeEndpoint {
-  readonly host: string;
-  readonly port: number;
-}
-
 export class FakeTcpConnector implements TcpConnector {
+  /** The targets with a firewall mark, which Node's sockets cannot set. */
   readonly targets: TcpTarget[] = [];
-  readonly #route: (target: TcpTarget) => FakeEndpoint | string;
-
-  /**
-   * @param route - returns the real endpoint, or an error code to fail before sending; defaults to the target itself
-   */
-  constructor(route: (target: TcpTarget) => FakeEndpoint | string = ({ address, port }) => ({ host: address, port })) {
-    this.#route = route;
-  }
 
   connectOnly(target: TcpTarget, { onConnected, onError }: ConnectOnlyHandlers): PendingConnection {
     const onOpen: SocketHandlers['onOpen'] = (socket) => {
@@ -50,15 +38,12 @@ export class FakeTcpConnector implements TcpConnector {
   }
 
   open(target: TcpTarget, { onOpen, onError }: SocketHandlers): PendingConnection {
-    const isMarked = target.mark !== null;
-    if (isMarked) this.targets.push(target);
-    const end = isMarked ? this.#route(target) : { host: target.address, port: target.port };
-    if (typeof end === 'string') {
-      onError(end, true);
-      return { close: () => {} };
-    }
-    const localAddress = isMarked ? undefined : target.from?.address;
-    const socket = connect({ ...end, ...(localAddress ? { localAddress } : {}) });
+    if (target.mark !== null) this.targets.push(target);
+    const socket = connect({
+      host: target.address,
+      port: target.port,
+      localAddress: target.from?.address ?? undefined,
+    });
     const fail = ({ code = '' }: NodeJS.ErrnoException): void => onError(code, false);
     socket.once('error', fail);
     socket.once('connect', () => {

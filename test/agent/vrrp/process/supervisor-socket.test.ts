@@ -102,7 +102,7 @@ describe('the supervisor socket', () => {
     });
     const piece = 'x'.repeat(1024 * 1024);
     for (let count = 0; count < 17; count++) socket.write(piece);
-    await vi.waitFor(() => expect(isClosed).toBe(true), { timeout: 5000 });
+    await vi.waitFor(() => expect(isClosed).toBe(true));
   });
 });
 

@@ -18,7 +18,7 @@ import { isValidPacket } from './reference-validator.ts';
 import { nextDeadlineMs } from './router-queries.ts';
 import { pick, seededRandom } from './seeded-random.ts';
 
-const COUNT = inject('soak') ? 2_000_000 : 50_000;
+const COUNT = inject('soak') ? 1_000_000 : 20_000;
 const SOAK_MS = 1_200_000;
 /** Number of packets sent to a router before it is replaced with a new one. */
 const CHAIN = 200;

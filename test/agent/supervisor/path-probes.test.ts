@@ -1,28 +1,29 @@
 /** Tests `POST /v1/probe` through the whole agent. A fake connector stands in for the forwarding of IPVS. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
-import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
-import { FakeTcpConnector } from '../agent/kernel/fakes/fake-tcp-connector.ts';
-import { storedConfig } from '../agent/stored-config-fixture.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import type { Realserver } from '../fake-kernel-agent.ts';
+import { storedConfig } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
 const ACCEPT_LOCAL = 'net.ipv4.conf.all.accept_local';
 const RP_FILTER = 'net.ipv4.conf.eth1.rp_filter';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 /** The server that gets the ordinary checks, and the server that gets the requests for the VIP. */
 let onRip: Realserver;
 let onVip: Realserver;
 let sysctlsWhileProbing: unknown;
 
 beforeEach(async () => {
-  agent = new AgentFixture();
-  [onRip, onVip] = [await agent.realserver(1), await agent.realserver(2)];
+  agent = new VirtualAgent();
+  [onRip, onVip] = [agent.realserver(1), agent.realserver(2)];
   agent.sysctls.values.set(ACCEPT_LOCAL, '0').set(RP_FILTER, '1');
-  agent.streams = new FakeTcpConnector(({ mark }) => {
+  agent.web.route = ({ mark }) => {
     sysctlsWhileProbing = readSysctls();
     agent.ipvs.setCounters(`fwm ${mark}`, destinationKey({ address: '127.0.0.21', port: 0 }), { inactive: 1 });
-    return { host: '127.0.0.22', port: onVip.port };
-  });
+    return { address: '127.0.0.22', port: onVip.port };
+  };
   await agent.start();
   const topology = `
 cluster: test
@@ -34,22 +35,21 @@ services:
   log: { listen: 10.77.1.100:514/udp, mode: dr }
 `;
   expect(await agent.request('PUT', '/v1/config', storedConfig(topology))).toMatchObject({ status: 200 });
-  await expect.poll(() => onRip.requests, { timeout: 10_000 }).toBe(1);
+  await runUntil(() => onRip.requests).toBe(1);
 });
-afterEach(() => agent.end());
 
 const readSysctls = () => [ACCEPT_LOCAL, RP_FILTER].map((name) => agent.sysctls.read(name));
 const listServices = async () => (await agent.ipvs.read()).map(({ service }) => serviceKey(service.id));
 const probe = async (services = ['web']) => (await agent.request('POST', '/v1/probe', { services })).json.probes;
 
 it("sends the service's own check once to the VIP, and leaves no service, sysctl or event behind", async () => {
-  const before = [await listServices(), await agent.events()];
+  const before = [await listServices(), agent.events.length];
   expect(await probe()).toMatchObject([{ service: 'web', realserver: 'web1', vip: '10.77.1.100', outcome: 'passed' }]);
   expect(onVip.requests).toBe(1);
   expect(sysctlsWhileProbing).toEqual(['1', '2']);
   expect(readSysctls()).toEqual(['0', '1']);
   expect(await listServices()).toEqual(before[0]);
-  expect((await agent.events()).slice(before[1].length).filter((line) => line.includes('IPVS'))).toEqual([]);
+  expect(agent.events.slice(before[1]).filter(({ message }) => message.includes('IPVS'))).toEqual([]);
 });
 
 it.each([

@@ -1,17 +1,15 @@
 /** Tests flap damping of realservers through the whole agent. */
-import { expect, it, onTestFinished } from 'vitest';
-import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
-
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
+import { expect, it } from 'vitest';
+import { runUntil } from '../../virtual-clock.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
 async function startAgent() {
-  const agent = new AgentFixture();
-  onTestFinished(() => agent.end());
-  const [flapping, steady] = [await agent.realserver(1), await agent.realserver(2)];
-  const topology = webTopology({ ports: [flapping.port, steady.port] }).replace('timeout: 150ms', 'timeout: 5s');
+  const agent = new VirtualAgent();
+  const [flapping, steady] = [agent.realserver(1), agent.realserver(2)];
+  const topology = webTopology({ ports: [flapping.port, steady.port] });
   const waitForWeight = (weight: number) =>
-    eventually(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
+    runUntil(() => agent.weights()).toBe(`127.0.0.21:80=${weight} 127.0.0.22:80=2`);
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(topology));
   return { agent, flapping, weighs: waitForWeight };
@@ -48,9 +46,9 @@ it('a drained realserver that reboots repeatedly does not count as flapping', as
       ?.at(-1);
   for (let failures = 0; failures < 3; failures++) {
     flapping.behaviour = 'fail';
-    await eventually(verdict).toBe('down');
+    await runUntil(verdict).toBe('down');
     flapping.behaviour = 'serve';
-    await eventually(verdict).toBe('up');
+    await runUntil(verdict).toBe('up');
   }
   expect([...agent.lines, ...(await agent.state()).alarms].join('')).not.toContain('is flapping');
 });

@@ -2,63 +2,53 @@
  * Tests checks with `via: vip` through the whole agent. A fake connector routes marked probes according to the fake
  * IPVS table.
  */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { TcpTarget } from '../../src/agent/kernel/tcp-connector.ts';
-import type { FromVrrp } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
-import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
-import { instanceReport } from '../agent/instance-report-fixture.ts';
-import { FakeTcpConnector } from '../agent/kernel/fakes/fake-tcp-connector.ts';
-import { storedConfig } from '../agent/stored-config-fixture.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { TcpTarget } from '../../../src/agent/kernel/tcp-connector.ts';
+import type { FromVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { runFor, runUntil } from '../../virtual-clock.ts';
+import type { Realserver } from '../fake-kernel-agent.ts';
+import { instanceReport } from '../instance-report-fixture.ts';
+import { storedConfig } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 let servers: Realserver[];
 /** Whether probe packets keep their firewall marks. */
 let keepsMarks: boolean;
 
 beforeEach(async () => {
-  agent = new AgentFixture();
-  agent.streams = new FakeTcpConnector(routeLikeIpvs);
+  agent = new VirtualAgent();
+  agent.web.route = routeLikeIpvs;
   keepsMarks = true;
-  servers = [await agent.realserver(1), await agent.realserver(2)];
+  servers = [agent.realserver(1), agent.realserver(2)];
 });
-afterEach(() => agent.end());
-
-/** Probes run every 100 ms; a busy machine may need seconds. */
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
 /**
  * Routes a probe as IPVS does: by firewall mark first, then by address. Without a match it goes to a closed local port.
  */
-function routeLikeIpvs({ address, port, mark }: TcpTarget): { host: string; port: number } {
+function routeLikeIpvs({ address, port, mark }: TcpTarget) {
+  const table = readTable();
   const found = table.get(`fwm ${mark}`);
   const [key, destinations] =
     found !== undefined && keepsMarks
       ? [`fwm ${mark}`, found]
       : [`tcp ${address}:${port}`, table.get(`tcp ${address}:${port}`)];
   const [first] = destinations ?? [];
-  if (first === undefined) return { host: '127.0.0.9', port: 9 };
+  if (first === undefined) return { address: '127.0.0.9', port: 9 };
   agent.ipvs.setCounters(key, first, { inactive: 1 });
   const [host = '', to = ''] = first.split(':');
-  return { host, port: Number(to) };
+  return { address: host, port: Number(to) };
 }
 
-/** A polled copy of the fake IPVS table. Reading the table is asynchronous, but routeLikeIpvs must be synchronous. */
-let table = new Map<string, string[]>();
-let refreshTimer: NodeJS.Timeout;
-beforeEach(() => {
-  const refreshTable = async (): Promise<void> => {
-    const entries = await agent.ipvs.read();
-    table = new Map(
-      entries.map(({ service, destinations }) => [
-        serviceKey(service.id),
-        destinations.map(({ destination }) => destinationKey(destination)),
-      ]),
-    );
-  };
-  refreshTimer = setInterval(() => void refreshTable(), 1);
-});
-afterEach(() => clearInterval(refreshTimer));
+function readTable() {
+  return new Map(
+    agent.ipvs.entries.map(({ service, destinations }) => [
+      serviceKey(service.id),
+      destinations.map(({ destination }) => destinationKey(destination)),
+    ]),
+  );
+}
 
 function topology(check = '{ http: /, via: vip }'): string {
   const uses = servers.map(({ port }, index) => `{ name: web${index + 1}, port: ${port} }`).join(', ');
@@ -80,7 +70,7 @@ async function put(text: string, generation: number): Promise<void> {
 }
 
 const verdicts = async () => (await agent.state()).checks.map(({ realserver, verdict }) => `${realserver} ${verdict}`);
-const fwmarkServices = () => [...table.keys()].filter((key) => key.startsWith('fwm '));
+const fwmarkServices = () => [...readTable().keys()].filter((key) => key.startsWith('fwm '));
 const downLogLines = () => agent.lines.filter((line) => line.includes('code=check.realserver_down'));
 
 describe('checks via the VIP', () => {
@@ -90,9 +80,9 @@ describe('checks via the VIP', () => {
   });
 
   it('probe each realserver through IPVS from the DIP, each with its own mark and source ports', async () => {
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
-    await eventually(() => servers.every(({ requests }) => requests > 5)).toBe(true);
-    const { targets } = agent.streams;
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
+    await runUntil(() => servers.every(({ requests }) => requests > 5)).toBe(true);
+    const targets = agent.web.marked;
     expect(new Set(targets.map(({ address, port, from }) => `${address}:${port} from ${from?.address}`))).toEqual(
       new Set(['10.77.1.100:80 from 10.77.1.11']),
     );
@@ -103,38 +93,38 @@ describe('checks via the VIP', () => {
   });
 
   it('mark only the failing realserver as down', async () => {
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'fail';
-    await eventually(verdicts).toEqual(['web1 down', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 down', 'web2 up']);
     expect(downLogLines()[0]).toContain('10.77.1.100:80 (through IPVS to 127.0.0.21) answered 502');
     servers[0]!.behaviour = 'serve';
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
   });
 
   it('use hidden fwmark services that are removed with the checks', async () => {
-    await eventually(() => fwmarkServices().length).toBe(2);
+    await runUntil(() => fwmarkServices().length).toBe(2);
     const { ipvs } = await agent.state();
     expect(ipvs.services.map(({ name, protocol }) => [name, protocol])).toEqual([['web', 'tcp']]);
     await put(topology('{ http: / }'), 2);
-    await eventually(fwmarkServices).toEqual([]);
+    await runUntil(fwmarkServices).toEqual([]);
     expect((await agent.state()).ipvs).toMatchObject({ leaving: [], inSync: true });
   });
 
   it('keep their marks and ports across an agent restart', async () => {
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
-    const seen = () => new Set(agent.streams.targets.map(({ mark, from }) => `${mark} ${from?.port}`));
-    await eventually(() => seen().size).toBe(8);
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
+    const seen = () => new Set(agent.web.marked.map(({ mark, from }) => `${mark} ${from?.port}`));
+    await runUntil(() => seen().size).toBe(8);
     const before = seen();
     await agent.stop();
-    agent.streams.targets.splice(0);
+    agent.web.marked.splice(0);
     await agent.start();
-    await eventually(() => seen().size).toBe(8);
+    await runUntil(() => seen().size).toBe(8);
     expect(seen()).toEqual(before);
   });
 
   it('pause while this director is a lame duck', async () => {
-    const vrrp = await agent.startVrrp();
-    await eventually(() => vrrp.connections).toBe(1);
+    const vrrp = agent.startVrrp();
+    await runUntil(() => vrrp.connections).toBe(1);
     const report = (lameDuckUntil?: number): FromVrrp => ({
       type: 'report',
       latenessMs: { last: 0, worst: 0 },
@@ -142,48 +132,48 @@ describe('checks via the VIP', () => {
     });
     vrrp.send(report(Date.now() + 60_000));
     servers[0]!.behaviour = 'fail';
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeGreaterThan(0);
+    await runUntil(async () => (await agent.state()).vrrp.instances[0]?.lameDuckUntil).toBeGreaterThan(0);
     const before = await verdicts();
-    const { length } = agent.streams.targets;
-    await new Promise((resolve) => setTimeout(resolve, 500)); // No probe may run during these five intervals.
-    expect([await verdicts(), agent.streams.targets.length - length]).toEqual([before, 0]);
+    const { length } = agent.web.marked;
+    await runFor(500); // No probe may run during these five intervals.
+    expect([await verdicts(), agent.web.marked.length - length]).toEqual([before, 0]);
     vrrp.send(report());
-    await eventually(verdicts).toEqual(['web1 down', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 down', 'web2 up']);
   });
 
   it('mark no realserver as down when the IPVS table is flushed', async () => {
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
     for (let round = 0; round < 3; round++) {
       await agent.ipvs.flush();
-      await eventually(() => fwmarkServices().length).toBe(0);
-      await eventually(() => fwmarkServices().length).toBe(2);
+      await runUntil(() => fwmarkServices().length).toBe(0);
+      await runUntil(() => fwmarkServices().length).toBe(2);
     }
     expect(await verdicts()).toEqual(['web1 up', 'web2 up']);
     expect(downLogLines()).toEqual([]);
   });
 
   it('raise an alarm and mark no realserver as down when the firewall marks are lost', async () => {
-    await eventually(verdicts).toEqual(['web1 up', 'web2 up']);
+    await runUntil(verdicts).toEqual(['web1 up', 'web2 up']);
     keepsMarks = false;
     for (const key of fwmarkServices())
-      for (const item of table.get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
+      for (const item of readTable().get(key) ?? []) agent.ipvs.setCounters(key, item, { inactive: 0 });
     servers[0]!.behaviour = 'fail'; // Unmarked probes now all reach this realserver.
-    await eventually(async () => (await agent.state()).alarms.join('\n')).toMatch(
+    await runUntil(async () => (await agent.state()).alarms.join('\n')).toMatch(
       /cannot run a `via: vip` check: realserver 127\.0\.0\.21 via 10\.77\.1\.100:80: the check's packets did not reach IPVS with mark \d+/,
     );
     expect(await verdicts()).toEqual(['web1 up', 'web2 up']);
     servers[0]!.behaviour = 'serve';
     keepsMarks = true;
-    await eventually(async () => (await agent.state()).alarms.join('\n')).not.toContain('via: vip');
+    await runUntil(async () => (await agent.state()).alarms.join('\n')).not.toContain('via: vip');
     expect(agent.lines.join()).toContain('code=check.vip_path_recovered');
   });
 });
 
 it('a director that cannot send probes raises an alarm and marks no realserver as down', async () => {
-  agent.streams = new FakeTcpConnector(() => 'EADDRNOTAVAIL');
+  agent.web.route = () => 'EADDRNOTAVAIL';
   await agent.start();
   await put(topology(), 1);
-  await eventually(async () => (await agent.state()).alarms.join('\n')).toContain(
+  await runUntil(async () => (await agent.state()).alarms.join('\n')).toContain(
     'cannot run a `via: vip` check: 10.77.1.100:80 (through IPVS to 127.0.0.21) cannot be checked: the source address or port is not available',
   );
   expect(await verdicts()).toEqual(['web1 unknown', 'web2 unknown']);

@@ -1,22 +1,19 @@
-/** Tests HMAC key rotation between two supervisors on loopback, each with a fake VRRP process. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ROTATIONS_FORMAT } from '../../src/agent/config/hmac-schema.ts';
-import { validate } from '../../src/agent/runtime/json-validator.ts';
-import { getSigningKey } from '../../src/agent/vrrp/protocol/key-rotation.ts';
-import type { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig } from '../agent/stored-config-fixture.ts';
-import { startTwoAgents } from './two-agents.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { ROTATIONS_FORMAT } from '../../../src/agent/config/hmac-schema.ts';
+import { validate } from '../../../src/agent/runtime/json-validator.ts';
+import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import { storedConfig } from '../stored-config-fixture.ts';
+import { startTwoAgents, type VirtualAgent } from '../virtual-agent.ts';
 
-let lb1: AgentFixture;
-let lb2: AgentFixture;
+let lb1: VirtualAgent;
+let lb2: VirtualAgent;
 let topology: string;
 
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
 const key = (number: number): string => `${number} hex:${`${number}a`.repeat(32)}`;
 
-function putConfig(agent: AgentFixture, self: string, generation: number, number: number | null) {
+function putConfig(agent: VirtualAgent, self: string, generation: number, number: number | null) {
   const hmac = number === null ? '' : `, hmac: { key: "${key(number)}" }`;
   const text = topology.replace('vrid: 51', `vrid: 51${hmac}`);
   expect(text.includes('hmac')).toBe(number !== null);
@@ -25,24 +22,20 @@ function putConfig(agent: AgentFixture, self: string, generation: number, number
 }
 
 /** Reads the signing key from hmac.json, the file that the VRRP process loads. */
-function getSigningKeyId(agent: AgentFixture): number | null {
+function getSigningKeyId(agent: VirtualAgent): number | null {
   const rings = validate(
     ROTATIONS_FORMAT.schema,
-    JSON.parse(readFileSync(join(agent.folder, 'hmac.json'), 'utf8')),
+    JSON.parse(agent.fs.readFileSync(join(agent.folder, 'hmac.json'), 'utf8')),
     'rings',
   );
   const ring = rings['public'];
   return ring === undefined ? null : (getSigningKey(ring)?.id ?? null);
 }
-const countKeyUpdates = ({ vrrp }: AgentFixture): number =>
+const countKeyUpdates = ({ vrrp }: VirtualAgent): number =>
   vrrp?.received.filter(({ type }) => type === 'protections').length ?? 0;
 
 beforeEach(async () => {
-  ({ lb1, lb2, topology } = await startTwoAgents(8));
-});
-afterEach(async () => {
-  await lb1.end();
-  await lb2.end();
+  ({ lb1, lb2, topology } = await startTwoAgents());
 });
 
 describe('an HMAC key', () => {
@@ -58,7 +51,7 @@ describe('an HMAC key', () => {
       expect(await putConfig(lb2, 'lb2', generation, next)).toMatchObject({ status: 200 });
       expect(getSigningKeyId(lb2)).toBe(before);
       expect(await putConfig(lb1, 'lb1', generation, next)).toMatchObject({ status: 200 });
-      await eventually(() => [getSigningKeyId(lb1), getSigningKeyId(lb2)]).toEqual([next, next]);
+      await runUntil(() => [getSigningKeyId(lb1), getSigningKeyId(lb2)]).toEqual([next, next]);
       expect(countKeyUpdates(lb1)).toBeGreaterThan(messages);
     }
     const output = [...lb1.lines, ...lb2.lines, JSON.stringify(await lb1.state())].join();

@@ -1,24 +1,20 @@
-/** Tests suspects and the weight scale of slow start through the whole agent. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findServingRealservers } from '../../src/model/status/drain.ts';
-import { formatPolicyNotes } from '../../src/model/status/quorum-and-fallback-alarms.ts';
-import { AgentFixture } from '../agent/agent-fixture.ts';
-import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
-import { WebhookServer } from './webhook-server.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { findServingRealservers } from '../../../src/model/status/drain.ts';
+import { formatPolicyNotes } from '../../../src/model/status/quorum-and-fallback-alarms.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 let servers = [];
 let generation = 0;
 beforeEach(async () => {
-  agent = new AgentFixture();
-  servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
+  agent = new VirtualAgent();
+  servers = [agent.realserver(1), agent.realserver(2), agent.realserver(3)];
   await agent.start();
 });
-afterEach(() => agent.end());
 
-const eventually = (value) => expect.poll(value, { timeout: 15_000, interval: 10 });
 const readWeights = async () => (await agent.weights()).replaceAll(/\S+=/g, '');
 const readPolicy = async () => (await agent.state()).policies[0];
 const readReported = async () =>
@@ -34,61 +30,60 @@ async function put({ timing = PATIENT, edit = (text) => text, ...options } = {})
 
 async function serve(options, weights = '1 2 3') {
   await put(options);
-  await eventually(readWeights).toBe(weights);
+  await runUntil(readWeights).toBe(weights);
 }
 
 /** Waits until the agent has acted on a failed probe of each of these realservers. */
 async function fail(...failing) {
   const before = failing.map(({ requests }) => requests);
   for (const server of failing) server.behaviour = 'fail';
-  await eventually(() => failing.every(({ requests }, index) => requests >= before[index] + 3)).toBe(true);
+  await runUntil(() => failing.every(({ requests }, index) => requests >= before[index] + 3)).toBe(true);
 }
 
 describe('a suspect', () => {
   it('gets no new connections after one failed probe, and nothing else changes', async () => {
-    const [webhook, marker] = [await new WebhookServer().start(), join(agent.folder, 'ran')];
-    const service = `    quorum: { weight: 6 }\n    sorry: local\n    on_fail: { action: remove }\n    notify: { down: [/bin/touch, ${marker}] }\n`;
-    try {
-      await serve({ service, top: `alerts: { webhook: { url: "${webhook.url}" } }` });
-      await eventually(async () => (await readPolicy()).quorum.state).toBe('up');
-      const [logged, alerts] = [agent.lines.length, webhook.received.length];
-      servers[2].behaviour = 'fail';
-      await eventually(readWeights).toBe('1 2 0');
-      const state = await agent.state();
-      expect(state.policies[0]).toMatchObject({
-        quorum: { state: 'up', alive: 6 },
-        suspects: { realservers: ['web3'] },
-      });
-      expect(state.alarms.join()).not.toContain('web3');
-      expect(formatPolicyNotes(state).join()).toContain('web3 is suspect in service http');
-      expect(findServingRealservers(state, 'http')).toContain('web3');
-      servers[2].behaviour = 'serve';
-      await eventually(readWeights).toBe('1 2 3');
-      servers[2].behaviour = 'fail';
-      await eventually(async () => (await readPolicy()).suspects.count).toBeGreaterThan(1);
-      const codes = agent.lines
-        .slice(logged)
-        .flatMap((line) => /code=((?:check|ipvs|notify|alert)\S*)/.exec(line)?.[1] ?? []);
-      expect(codes).toEqual(['check.realserver_suspect']);
-      expect([webhook.received.length, existsSync(marker)]).toEqual([alerts, false]);
-    } finally {
-      await webhook.stop();
-    }
+    const service = `    quorum: { weight: 6 }\n    sorry: local\n    on_fail: { action: remove }\n    notify: { down: [/bin/true] }\n`;
+    const top = 'alerts: { webhook: { url: "http://127.0.0.1:9/" } }';
+    await serve({ service, top });
+    await runUntil(async () => (await readPolicy()).quorum.state).toBe('up');
+    const [logged, alerts] = [agent.lines.length, agent.alerts.length];
+    servers[2].behaviour = 'fail';
+    await runUntil(readWeights).toBe('1 2 0');
+    const state = await agent.state();
+    expect(state.policies[0]).toMatchObject({
+      quorum: { state: 'up', alive: 6 },
+      suspects: { realservers: ['web3'] },
+    });
+    expect(state.alarms.join()).not.toContain('web3');
+    expect(formatPolicyNotes(state).join()).toContain('web3 is suspect in service http');
+    expect(findServingRealservers(state, 'http')).toContain('web3');
+    servers[2].behaviour = 'serve';
+    await runUntil(readWeights).toBe('1 2 3');
+    servers[2].behaviour = 'fail';
+    await runUntil(async () => (await readPolicy()).suspects.count).toBeGreaterThan(1);
+    const codes = agent.lines
+      .slice(logged)
+      .flatMap((line) => /code=((?:check|ipvs|notify|alert)\S*)/.exec(line)?.[1] ?? []);
+    expect(codes).toEqual(['check.realserver_suspect']);
+    expect([agent.alerts.length, agent.commands]).toEqual([alerts, []]);
+    // Without retries, the same failure does send an alert and run the command.
+    await put({ service, top, timing: 'timeout: 1s, retries: 0' });
+    await runUntil(() => agent.alerts.length > alerts && agent.commands.length > 0).toBe(true);
   });
 
   it('is found by a late probe, long before the timeout', async () => {
     await serve();
     servers[0].behaviour = 'hang';
-    await eventually(readWeights).toBe('0 2 3');
+    await runUntil(readWeights).toBe('0 2 3');
     expect(agent.lines.join()).toContain('because a probe is far later than usual');
   });
 
   it('is one of at most half, and none if all fail', async () => {
     await serve();
     await fail(servers[0], servers[1]);
-    await eventually(readWeights).toBe('0 2 3');
+    await runUntil(readWeights).toBe('0 2 3');
     await fail(servers[2]);
-    await eventually(readWeights).toBe('1 2 3');
+    await runUntil(readWeights).toBe('1 2 3');
   });
 
   it.each([
@@ -112,7 +107,7 @@ describe('a suspect', () => {
     await fail(servers[2]);
     expect(await readWeights()).toBe('10 20 0');
     servers[2].behaviour = 'serve';
-    await eventually(readWeights).not.toBe('10 20 0');
+    await runUntil(readWeights).not.toBe('10 20 0');
     expect(await readWeights()).toBe('10 20 30');
   });
 
@@ -133,10 +128,10 @@ describe('slow start', () => {
   async function upgrade() {
     await serve(options);
     const [unscaled, path] = [await agent.ipvs.read(), join(agent.folder, 'table.json')];
-    const saved = readFileSync(path);
+    const saved = agent.fs.readFileSync(path);
     await put(RAMP);
     await agent.stop();
-    writeFileSync(path, saved);
+    agent.fs.writeFileSync(path, saved);
     const [{ service, destinations }] = unscaled;
     await agent.ipvs.apply(
       destinations.map(({ destination }) => ({ op: 'set-destination', id: service.id, destination })),
@@ -154,11 +149,11 @@ describe('slow start', () => {
     await upgrade();
     await fail(servers[0]);
     servers[0].behaviour = 'serve';
-    await eventually(readWeights).toBe('1 200 300');
+    await runUntil(readWeights).toBe('1 200 300');
     await agent.request('POST', '/v1/weight', { realservers: ['web2'], services: ['http'], weight: 7, owner: 'test' });
     await agent.restart();
     expect([await readWeights(), await readReported()]).toEqual(['1 700 300', '1 7 3']);
-    await eventually(readPolicy).toMatchObject({ quorum: { alive: 11 }, rising: [{ realserver: 'web1', weight: 1 }] });
+    await runUntil(readPolicy).toMatchObject({ quorum: { alive: 11 }, rising: [{ realserver: 'web1', weight: 1 }] });
     await serve(options, '1 7 3');
   });
 });
@@ -167,7 +162,7 @@ it('`flap_damping: false` raises no flapping alarm, but keeps the count', async 
   await serve({ timing: 'timeout: 5s, retries: 0, retry_delay: 20ms, flap_damping: false' });
   for (const behaviour of ['fail', 'serve', 'fail']) {
     servers[0].behaviour = behaviour;
-    await eventually(readWeights).toBe(behaviour === 'fail' ? '0 2 3' : '1 2 3');
+    await runUntil(readWeights).toBe(behaviour === 'fail' ? '0 2 3' : '1 2 3');
   }
   const { checks, alarms } = await agent.state();
   expect(checks[0].flapping).toMatchObject({ falls: 2 });

@@ -1,55 +1,37 @@
-/** Tests the controller's drain logic against two real agents with fake kernels, while an agent restarts or is down. */
-import { randomInt } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { DirectorAgent } from '../../src/controller/cluster/director-agent.ts';
-import { type DrainOptions, drain } from '../../src/controller/cluster/drain/drain.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { DirectorAgent } from '../../../src/controller/cluster/director-agent.ts';
+import { type DrainOptions, drain } from '../../../src/controller/cluster/drain/drain.ts';
 import {
   buildDrainBodies,
   type DrainTarget,
   findDrainObjections,
   resolveDrainTargets,
-} from '../../src/controller/cluster/drain/drain-plan.ts';
-import { undrain } from '../../src/controller/cluster/drain/undrain.ts';
-import { HostError } from '../../src/controller/cluster/host-failure.ts';
-import { AgentFixture } from '../agent/agent-fixture.ts';
-import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
-import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
+} from '../../../src/controller/cluster/drain/drain-plan.ts';
+import { undrain } from '../../../src/controller/cluster/drain/undrain.ts';
+import { HostError } from '../../../src/controller/cluster/host-failure.ts';
+import { runThrough, runUntil } from '../../virtual-clock.ts';
+import { storedConfig } from '../stored-config-fixture.ts';
+import { startTwoAgents, type VirtualAgent } from '../virtual-agent.ts';
 
-let lb1: AgentFixture;
-let lb2: AgentFixture;
+let lb1: VirtualAgent;
+let lb2: VirtualAgent;
 let topology: string;
-/** The peer sync port is fixed, so use random addresses to avoid conflicts with a concurrent run of this test. */
-const host = randomInt(1, 250);
 
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 15_000, interval: 20 });
+const time = { now: () => performance.now(), pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)) };
 const HTTP = 'tcp 10.77.1.100:80';
 const WEB1 = '127.0.0.21:80';
 const SERVING = '127.0.0.21:80=1 127.0.0.22:80=2';
 const DRAINED = '127.0.0.21:80=0 127.0.0.22:80=2';
 
 beforeEach(async () => {
-  [lb1, lb2] = [new AgentFixture(), new AgentFixture()];
-  const servers = [await lb1.realserver(1), await lb1.realserver(2)];
-  topology = webTopology({ ports: servers.map(({ port }) => port) })
-    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
-    .replace('eth1: 10.77.1.11', `eth1: 127.8.${host}.11`)
-    .replace('eth1: 10.77.1.12', `eth1: 127.8.${host}.12`);
-  for (const [agent, self] of [[lb1, 'lb1'] as const, [lb2, 'lb2'] as const]) {
-    writeFileSync(join(agent.folder, 'exchange.key'), keyText(KEY), { mode: 0o600 });
-    await agent.startVrrp();
-    await agent.start();
+  ({ lb1, lb2, topology } = await startTwoAgents());
+  for (const [self, agent] of Object.entries({ lb1, lb2 })) {
     expect(await agent.request('PUT', '/v1/config', storedConfig(topology, { self }))).toMatchObject({ status: 200 });
   }
-  for (const agent of [lb1, lb2]) await eventually(() => agent.weights()).toBe(SERVING);
-});
-afterEach(async () => {
-  await lb1.end();
-  await lb2.end();
+  for (const agent of [lb1, lb2]) await runUntil(() => agent.weights()).toBe(SERVING);
 });
 
-function toDirectorAgent(name: string, agent: AgentFixture): DirectorAgent {
+function toDirectorAgent(name: string, agent: VirtualAgent): DirectorAgent {
   const throwHostError = (error: Error): never => {
     throw new HostError(name, error.message);
   };
@@ -85,6 +67,7 @@ async function run(directors: ReadonlyMap<string, DirectorAgent>, more: Partial<
     note: () => {},
     doing: () => {},
     stopping: () => false,
+    time,
     ...more,
   });
 }
@@ -94,50 +77,54 @@ describe('a drain', () => {
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 2 });
     const progress: string[] = [];
     const draining = run(bothDirectors(), { doing: (_realserver, what) => progress.push(what) });
-    await eventually(() => lb1.weights()).toBe(DRAINED);
-    await eventually(() => lb2.weights()).toBe(DRAINED);
-    await eventually(() => progress.at(-1)).toMatch(/: 2 connections left in the directors' entries$/);
+    await runUntil(() => lb1.weights()).toBe(DRAINED);
+    await runUntil(() => lb2.weights()).toBe(DRAINED);
+    await runUntil(() => progress.at(-1)).toMatch(/: 2 connections left in the directors' entries$/);
     await lb1.restart();
     expect(await lb1.weights()).toBe(DRAINED);
     lb1.ipvs.setCounters(HTTP, WEB1, { active: 0, inactive: 3 });
-    await eventually(() => progress.at(-1)).toMatch(/: 3 connections left in the directors' entries$/);
+    await runUntil(() => progress.at(-1)).toMatch(/: 3 connections left in the directors' entries$/);
     lb1.ipvs.setCounters(HTTP, WEB1, { inactive: 0 });
-    expect(await draining).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
+    expect(await runThrough(draining)).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
   });
 
   it('reaches a director that was down, and so does the undrain', async () => {
     await lb2.stop();
     const onlyLb1 = new Map([...bothDirectors()].slice(0, 1));
-    expect(await run(onlyLb1)).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
+    expect(await runThrough(run(onlyLb1))).toMatchObject({ realservers: [{ outcome: 'empty' }], failures: [] });
     expect(await lb2.weights()).toBe(SERVING);
     await lb2.start();
-    await eventually(() => lb2.weights()).toBe(DRAINED);
+    await runUntil(() => lb2.weights()).toBe(DRAINED);
     expect((await lb2.state()).overrides).toMatchObject([{ realserver: 'web1', owner: 'ann@ops', reason: 'disk' }]);
     await lb2.restart();
     expect(await lb2.weights()).toBe(DRAINED);
     await lb2.stop();
-    const result = await undrain({ targets: resolveTargets('web1'), services: null, directors: onlyLb1 });
+    const result = await runThrough(
+      undrain({ targets: resolveTargets('web1'), services: null, directors: onlyLb1, time }),
+    );
     expect(result).toEqual({ realservers: [{ realserver: 'web1', weights: { http: 1 } }], failures: [], warnings: [] });
     await lb2.start();
-    await eventually(() => lb2.weights()).toBe(SERVING);
+    await runUntil(() => lb2.weights()).toBe(SERVING);
   });
 
   it('can be removed even if only a stopped director has it', async () => {
     await lb1.stop();
     await lb2.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ann@ops' });
-    await eventually(() => lb2.weights()).toBe(DRAINED);
+    await runUntil(() => lb2.weights()).toBe(DRAINED);
     await lb2.stop();
     await lb1.start();
     const onlyLb1 = new Map([...bothDirectors()].slice(0, 1));
-    const result = await undrain({ targets: [], also: resolveTargets('web1'), services: null, directors: onlyLb1 });
+    const result = await runThrough(
+      undrain({ targets: [], also: resolveTargets('web1'), services: null, directors: onlyLb1, time }),
+    );
     expect(result.failures).toEqual([]);
     await lb2.start();
-    await eventually(() => lb2.weights()).toBe(SERVING);
+    await runUntil(() => lb2.weights()).toBe(SERVING);
     expect([(await lb1.state()).overrides, await lb1.weights()]).toEqual([[], SERVING]);
   });
 
   it("of the last realserver raises an objection based on the agents' state", async () => {
-    await run(bothDirectors(), { waitMs: null });
+    await runThrough(run(bothDirectors(), { waitMs: null }));
     const states = [await lb1.state(), await lb2.state()];
     expect(findDrainObjections(storedConfig(topology).config, states, resolveTargets('web2'))).toEqual([
       'service http would lose its quorum: the total weight would drop from 2 to 0, but the quorum is 1',

@@ -1,32 +1,26 @@
-/**
- * Tests service policies through the whole agent: quorum, sorry server, fail-open and slow start, also across restarts.
- */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { KernelError } from '../../src/agent/kernel/kernel-error.ts';
-import type { FromVrrp, InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { AgentFixture, type Realserver } from '../agent/agent-fixture.ts';
-import { instanceReport } from '../agent/instance-report-fixture.ts';
-import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
+import type { FromVrrp, InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import type { Realserver } from '../fake-kernel-agent.ts';
+import { instanceReport } from '../instance-report-fixture.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 beforeEach(() => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
 });
-afterEach(() => agent.end());
-
-/** Probes run every 100 ms; a busy machine may need seconds. */
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 10_000, interval: 10 });
 
 const ALL = '127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=3';
 
 /** Starts the agent with three realservers of weights 1, 2 and 3. */
 async function startServing(service: string, weights = ALL): Promise<Realserver[]> {
-  const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
+  const servers = [agent.realserver(1), agent.realserver(2), agent.realserver(3)];
   await agent.start();
   await put(servers, service, 1);
-  await eventually(() => agent.weights()).toBe(weights);
+  await runUntil(() => agent.weights()).toBe(weights);
   return servers;
 }
 
@@ -45,18 +39,18 @@ describe('a quorum', () => {
   it('is lost below weight minus hysteresis, and regained at weight plus hysteresis', async () => {
     const servers = await startServing(QUORUM);
     servers[1]!.behaviour = 'fail'; // Weight 4 of 6: the quorum is still up.
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect(await policy()).toMatchObject({ quorum: { state: 'up', alive: 4, needed: 4 } });
     servers[0]!.behaviour = 'fail';
     servers[2]!.behaviour = 'fail';
-    await eventually(async () => (await policy()).quorum.state).toBe('down');
+    await runUntil(async () => (await policy()).quorum.state).toBe('down');
     expect((await agent.state()).alarms.join()).toContain('service http lost its quorum at');
     servers[0]!.behaviour = 'serve';
     servers[2]!.behaviour = 'serve'; // Weight 4 again: the quorum is still lost.
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=3');
     expect((await policy()).quorum).toMatchObject({ state: 'down', alive: 4 });
     servers[1]!.behaviour = 'serve';
-    await eventually(async () => (await policy()).quorum.state).toBe('up');
+    await runUntil(async () => (await policy()).quorum.state).toBe('up');
     expect([countLogLines('http lost quorum:'), countLogLines('http regained quorum:')]).toEqual([1, 1]);
     expect(await agent.text('/v1/metrics')).toContain('lvs_service_quorum{service="http"} 1');
   });
@@ -64,19 +58,19 @@ describe('a quorum', () => {
   it('can be lost through a drain', async () => {
     await startServing(QUORUM);
     await agent.request('POST', '/v1/drain', { realservers: ['web3', 'web2'], owner: 'x' });
-    await eventually(async () => (await policy()).quorum).toMatchObject({ state: 'down', alive: 1 });
+    await runUntil(async () => (await policy()).quorum).toMatchObject({ state: 'down', alive: 1 });
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
   });
 });
 
 describe('a sorry server', () => {
   it('is not counted as a healthy realserver', async () => {
-    const { port } = await agent.realserver(4);
+    const { port } = agent.realserver(4);
     const sorry = `    sorry: { address: 10.77.1.200, port: 9, mode: nat, checks: [{ tcp: ${port}, connect: { address: 127.0.0.24 } }] }`;
     const servers = await startServing(sorry);
-    await eventually(async () => (await policy()).sorry).toBe('ready');
+    await runUntil(async () => (await policy()).sorry).toBe('ready');
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(async () => (await agent.state()).alarms).toContain(
+    await runUntil(async () => (await agent.state()).alarms).toContain(
       'only 1 of 3 realservers of service http are healthy',
     );
   });
@@ -86,12 +80,12 @@ describe('a sorry server', () => {
     expect(await policy()).toMatchObject({ sorry: 'ready' });
     servers[2]!.behaviour = 'fail';
     servers[1]!.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
+    await runUntil(() => agent.weights()).toBe('10.77.1.200:9=1');
     expect(await policy()).toMatchObject({ sorry: 'serves', quorum: { state: 'down', alive: 1 } });
     expect((await agent.state()).ipvs.services[0]?.destinations.map(({ name }) => name)).toEqual(['sorry server']);
     servers[1]!.behaviour = 'serve';
     servers[2]!.behaviour = 'serve';
-    await eventually(async () => (await agent.weights()).split(' ').sort().join(' ')).toBe(ALL);
+    await runUntil(async () => (await agent.weights()).split(' ').sort().join(' ')).toBe(ALL);
   });
 
   it('with quiesce keeps the realservers in the table at weight 0', async () => {
@@ -99,9 +93,9 @@ describe('a sorry server', () => {
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     const from = agent.ipvs.changes.length;
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0 127.0.0.23:80=0 10.77.1.200:9=1');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0 127.0.0.23:80=0 10.77.1.200:9=1');
     for (const server of servers) server.behaviour = 'serve';
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(() => agent.weights()).toBe(ALL);
     const deleted = agent.ipvs.changes.slice(from).filter(({ op }) => op.startsWith('delete'));
     expect(deleted).toMatchObject([{ op: 'delete-destination', destination: { address: '10.77.1.200' } }]);
   });
@@ -110,35 +104,35 @@ describe('a sorry server', () => {
     const servers = await startServing(`${SORRY} }`);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 10.77.1.200:9=1');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 10.77.1.200:9=1');
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 0 });
-    await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
+    await runUntil(() => agent.weights()).toBe('10.77.1.200:9=1');
   });
 
   it('does not replace the realservers while its own check fails', async () => {
-    const sorry = await agent.realserver(79);
+    const sorry = agent.realserver(79);
     sorry.behaviour = 'fail';
     const servers = await startServing(
       `${SORRY}, checks: [{ http: /, connect: { address: 127.0.0.99, port: ${sorry.port} } }] }`,
     );
-    await eventually(async () => (await policy()).sorry).toBe('down');
+    await runUntil(async () => (await policy()).sorry).toBe('down');
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0 127.0.0.23:80=0');
     expect((await agent.state()).alarms.join()).toContain('; the sorry server is also down');
     sorry.behaviour = 'serve';
-    await eventually(() => agent.weights()).toBe('10.77.1.200:9=1');
+    await runUntil(() => agent.weights()).toBe('10.77.1.200:9=1');
   });
 
   it('stays in service across an agent restart', async () => {
     const servers = await startServing(`${SORRY}, quiesce: true }`);
     servers[2]!.behaviour = 'fail';
     servers[1]!.behaviour = 'fail';
-    await eventually(async () => (await policy()).sorry).toBe('serves');
-    await eventually(() => agent.weights()).toContain('10.77.1.200:9=1');
+    await runUntil(async () => (await policy()).sorry).toBe('serves');
+    await runUntil(() => agent.weights()).toContain('10.77.1.200:9=1');
     await agent.stop();
     const before = agent.ipvs.changes.length;
     await agent.start();
-    await eventually(async () => (await policy()).quorum.alive).toBe(1);
+    await runUntil(async () => (await policy()).quorum.alive).toBe(1);
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
     expect(await policy()).toMatchObject({ sorry: 'serves', quorum: { state: 'down' } });
   });
@@ -148,8 +142,8 @@ describe('fail-open', () => {
   it('keeps the last healthy set when all realservers fail at once, raises an alarm, and ends on recovery', async () => {
     const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    await runUntil(() => agent.weights()).toBe(ALL);
     const { alarms, checks } = await agent.state();
     expect(alarms.join()).toContain(
       'service http: ALL realservers are failing; traffic is still sent to them (fail_open): web1, web2, web3',
@@ -160,7 +154,7 @@ describe('fail-open', () => {
     expect(countLogLines('http lost quorum:')).toBe(1);
     expect(checks.map(({ verdict }) => verdict)).toEqual(['down', 'down', 'down']);
     for (const server of servers) server.behaviour = 'serve';
-    await eventually(async () => (await policy()).failOpen).toBeNull();
+    await runUntil(async () => (await policy()).failOpen).toBeNull();
     expect(await agent.weights()).toBe(ALL);
     expect([countLogLines('http entered fail-open:'), countLogLines('http left fail-open:')]).toEqual([1, 1]);
   });
@@ -168,38 +162,38 @@ describe('fail-open', () => {
   it('sets weight 0 for a realserver that still fails after the others have recovered', async () => {
     const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    await runUntil(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     for (const server of servers.slice(1)) server.behaviour = 'serve';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2 127.0.0.23:80=3');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2 127.0.0.23:80=3');
   });
 
   it('does not enable a drained realserver', async () => {
     const servers = await startServing('');
     await agent.request('POST', '/v1/drain', { realservers: ['web3'], owner: 'x' });
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(2);
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=0');
+    await runUntil(async () => (await policy()).failOpen?.realservers.length).toBe(2);
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2 127.0.0.23:80=0');
   });
 
   it('is turned off by fail_open: false', async () => {
     const servers = await startServing('    fail_open: false\n');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0 127.0.0.23:80=0');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=0 127.0.0.23:80=0');
     expect(countLogLines('http entered fail-open:')).toBe(0);
   });
 
   it('keeps the sorry server out of the table although the quorum is lost', async () => {
     const servers = await startServing('    sorry: local\n    fail_open: { share: 60% }\n');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    await runUntil(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     expect((await policy()).quorum.state).toBe('down');
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(() => agent.weights()).toBe(ALL);
   });
 
   it('is off by default when there is a sorry server', async () => {
     const servers = await startServing('    sorry: local\n');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.1:80=1');
+    await runUntil(() => agent.weights()).toBe('127.0.0.1:80=1');
   });
 });
 
@@ -209,9 +203,9 @@ describe('a sorry server that is also a realserver', () => {
   it('serves although its checks fail, but not while it is drained', async () => {
     const servers = await startServing(SHARED);
     for (const server of servers.slice(1)) server.behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.22:80=1');
+    await runUntil(() => agent.weights()).toBe('127.0.0.22:80=1');
     await agent.request('POST', '/v1/drain', { realservers: ['web2'], owner: 'x' });
-    await eventually(() => agent.weights()).toBe('127.0.0.22:80=0 127.0.0.21:80=1 127.0.0.23:80=0');
+    await runUntil(() => agent.weights()).toBe('127.0.0.22:80=0 127.0.0.21:80=1 127.0.0.23:80=0');
     expect((await policy()).sorry).toBe('down');
   });
 
@@ -220,7 +214,7 @@ describe('a sorry server that is also a realserver', () => {
     await agent.stop();
     const before = agent.ipvs.changes.length;
     await agent.start();
-    await eventually(async () => (await policy()).quorum.state).toBe('up');
+    await runUntil(async () => (await policy()).quorum.state).toBe('up');
     expect([agent.ipvs.changes.slice(before), countLogLines('regained quorum'), countLogLines('sorry server')]).toEqual(
       [[], 0, 0],
     );
@@ -255,19 +249,19 @@ describe('a rename', () => {
     await agent.stop();
     const path = (name: string) => join(agent.folder, name);
     const text = renameAll(webTopology({ ports: servers.map(({ port }) => port), service: NO_FAIL_OPEN }));
-    rmSync(path('names.json'));
-    renameSync(path('config.json'), path('replaced-config.json'));
-    writeFileSync(path('config.json'), JSON.stringify(storedConfig(text, { generation: 2, hash: 'hash-2' })));
+    agent.fs.rmSync(path('names.json'));
+    agent.fs.renameSync(path('config.json'), path('replaced-config.json'));
+    agent.fs.writeFileSync(path('config.json'), JSON.stringify(storedConfig(text, { generation: 2, hash: 'hash-2' })));
     const before = agent.ipvs.changes.length;
     await agent.start();
     expect((await agent.state()).overrides).toMatchObject([{ realserver: 'web2' }]);
-    expect([agent.ipvs.changes.slice(before), existsSync(path('replaced-config.json'))]).toEqual([[], false]);
+    expect([agent.ipvs.changes.slice(before), agent.fs.existsSync(path('replaced-config.json'))]).toEqual([[], false]);
   });
 
   it('does not end fail-open', async () => {
     const servers = await startServing('');
     for (const server of servers) server.behaviour = 'fail';
-    await eventually(async () => (await policy()).failOpen?.realservers.length).toBe(3);
+    await runUntil(async () => (await policy()).failOpen?.realservers.length).toBe(3);
     const text = renameAll(webTopology({ ports: servers.map(({ port }) => port) })).replaceAll('web3', 'app3');
     await agent.request('PUT', '/v1/config', storedConfig(text, { generation: 2, hash: 'hash-2' }));
     expect([(await policy()).failOpen?.realservers.sort(), await agent.weights()]).toEqual([
@@ -284,12 +278,12 @@ describe('slow start', () => {
   it('raises the weight of a recovered realserver in steps, editing it in place', async () => {
     const servers = await startServing(SLOW, SCALED);
     servers[2]!.behaviour = 'fail';
-    await eventually(() => agent.weights()).toContain('127.0.0.23:80=0');
+    await runUntil(() => agent.weights()).toContain('127.0.0.23:80=0');
     const from = agent.ipvs.changes.length;
     servers[2]!.behaviour = 'serve';
-    await eventually(() => agent.weights()).not.toContain('127.0.0.23:80=0');
+    await runUntil(() => agent.weights()).not.toContain('127.0.0.23:80=0');
     expect((await policy()).rising).toMatchObject([{ realserver: 'web3', weight: 3 }]);
-    await eventually(() => agent.weights()).toBe(SCALED);
+    await runUntil(() => agent.weights()).toBe(SCALED);
     const weights = agent.ipvs.changes.slice(from).map((change) => {
       expect(change.op).toBe('set-destination');
       return 'destination' in change && 'weight' in change.destination ? change.destination.weight : null;
@@ -304,7 +298,7 @@ describe('slow start', () => {
     expect(await agent.weights()).toContain('127.0.0.23:80=0');
     await agent.request('POST', '/v1/undrain', { realservers: ['web3'] });
     expect(await agent.weights()).toMatch(/127.0.0.23:80=[1-9]$/);
-    await eventually(() => agent.weights()).toBe(SCALED);
+    await runUntil(() => agent.weights()).toBe(SCALED);
   });
 
   it('resumes from the current weight after an agent restart', async () => {
@@ -317,7 +311,7 @@ describe('slow start', () => {
     await agent.ipvs.apply([{ op: 'set-destination', id, destination: { ...found, weight: 20 } }]);
     const before = agent.ipvs.changes.length;
     await agent.start();
-    await eventually(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
+    await runUntil(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
     const at = (await agent.state()).at;
     const web3 = (await policy()).rising.find(({ realserver }) => realserver === 'web3')!;
@@ -335,9 +329,9 @@ describe('an IPVS table that is unreadable at startup', () => {
     await agent.start();
     expect((await agent.state()).ipvs.error).toBe('cannot read IPVS table: ENOBUFS');
     read.mockRestore();
-    await eventually(
-      async () => (await agent.state()).checks.filter(({ latencyMs }) => latencyMs !== null).length,
-    ).toBe(3);
+    await runUntil(async () => (await agent.state()).checks.filter(({ latencyMs }) => latencyMs !== null).length).toBe(
+      3,
+    );
     expect(servers[0]!.requests).toBeGreaterThan(requests);
     expect([agent.ipvs.changes.slice(changes), (await agent.state()).ipvs.error]).toEqual([[], null]);
   });
@@ -356,12 +350,12 @@ it.each([
 ])('a failed UDP realserver is removed: %s', async (_title, service, key, port, expectedExpiry) => {
   const expiry = 'net.ipv4.vs.expire_nodest_conn';
   agent.sysctls.values.set(expiry, '0');
-  const servers = [await agent.realserver(1), await agent.realserver(2)];
+  const servers = [agent.realserver(1), agent.realserver(2)];
   const ports = servers.map(({ port }) => port);
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, service, listen: '10.77.1.100:53/udp' })));
   const weights = () => agent.weights(key);
-  await eventually(weights).toBe(`127.0.0.21:${port}=1 127.0.0.22:${port}=2`);
+  await runUntil(weights).toBe(`127.0.0.21:${port}=1 127.0.0.22:${port}=2`);
   const apply = agent.ipvs.apply.bind(agent.ipvs);
   const expiryDuringApply: (string | undefined)[] = [];
   vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
@@ -369,7 +363,7 @@ it.each([
     return apply(changes);
   });
   servers[0]!.behaviour = 'fail';
-  await eventually(weights).toBe(`127.0.0.22:${port}=2`);
+  await runUntil(weights).toBe(`127.0.0.22:${port}=2`);
   expect(expiryDuringApply).toEqual([expectedExpiry]);
   expect(agent.sysctls.read(expiry)).toBe('0');
 });
@@ -386,7 +380,7 @@ it.each([
   await agent.request('POST', '/v1/drain', { realservers: ['web1'], owner: 'ops' });
   expect(agent.sysctls.read(expiry)).toBe('1');
   setInactive(0);
-  await eventually(() => agent.sysctls.read(expiry)).toBe('0');
+  await runUntil(() => agent.sysctls.read(expiry)).toBe('0');
 });
 
 describe('expire_nodest_conn set temporarily by a drain', () => {
@@ -403,7 +397,7 @@ describe('expire_nodest_conn set temporarily by a drain', () => {
     const write = vi.spyOn(agent.sysctls, 'write');
     await agent.restart();
     expect([agent.sysctls.read(expiry), write.mock.calls]).toEqual(['1', []]);
-    writeFileSync(join(agent.folder, 'handover'), '');
+    agent.fs.writeFileSync(join(agent.folder, 'handover'), '');
     await agent.stop();
     expect(agent.sysctls.read(expiry)).toBe('0');
   });
@@ -412,7 +406,7 @@ describe('expire_nodest_conn set temporarily by a drain', () => {
     const text = `${webTopology({ ports: servers.map(({ port }) => port) })}\nipvs: { sysctl: { expire_nodest_conn: 1 } }\n`;
     await agent.request('PUT', '/v1/config', storedConfig(text, { generation: 2 }));
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { inactive: 0 });
-    await eventually(async () => (await agent.state()).lent?.[expiry]).toBeUndefined();
+    await runUntil(async () => (await agent.state()).lent?.[expiry]).toBeUndefined();
     expect(agent.sysctls.read(expiry)).toBe('1');
   });
 });
@@ -423,7 +417,7 @@ it('expire_nodest_conn is 1 while a failed realserver has weight 0, and 0 when i
   const servers = await startServing(NO_FAIL_OPEN);
   agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 3 });
   servers[0]!.behaviour = 'fail';
-  await eventually(() => agent.sysctls.read(expiry)).toBe('1');
+  await runUntil(() => agent.sysctls.read(expiry)).toBe('1');
   const apply = agent.ipvs.apply.bind(agent.ipvs);
   const expiryDuringApply: (string | undefined)[] = [];
   vi.spyOn(agent.ipvs, 'apply').mockImplementation((changes) => {
@@ -431,7 +425,7 @@ it('expire_nodest_conn is 1 while a failed realserver has weight 0, and 0 when i
     return apply(changes);
   });
   await put(servers, `${NO_FAIL_OPEN}    on_fail: { action: remove }\n`, 2);
-  await eventually(() => agent.weights()).toBe('127.0.0.22:80=2 127.0.0.23:80=3');
+  await runUntil(() => agent.weights()).toBe('127.0.0.22:80=2 127.0.0.23:80=3');
   expect(expiryDuringApply).toEqual(['0']);
 });
 
@@ -441,7 +435,7 @@ describe('a changed check', () => {
     const servers = await startServing(removing);
     servers[0]!.behaviour = 'fail';
     const without = '127.0.0.22:80=2 127.0.0.23:80=3';
-    await eventually(() => agent.weights()).toBe(without);
+    await runUntil(() => agent.weights()).toBe(without);
     const before = agent.ipvs.changes.length;
     const slow = webTopology({ ports: servers.map(({ port }) => port), service: removing }).replace(
       'rise: 2',
@@ -450,7 +444,7 @@ describe('a changed check', () => {
     expect(await agent.request('PUT', '/v1/config', storedConfig(slow, { generation: 2 }))).toMatchObject({
       status: 200,
     });
-    await eventually(async () => (await agent.state()).checks[0]).toMatchObject({
+    await runUntil(async () => (await agent.state()).checks[0]).toMatchObject({
       verdict: 'down',
       lastError: expect.stringContaining('502'),
     });
@@ -466,55 +460,55 @@ describe('a service with only_when_master', () => {
   });
 
   it('is checked and served only while this director is MASTER or a lame duck', async () => {
-    const vrrp = await agent.startVrrp();
-    const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
+    const vrrp = agent.startVrrp();
+    const servers = [agent.realserver(1), agent.realserver(2), agent.realserver(3)];
     await agent.start();
-    await eventually(() => vrrp.connections).toBe(1);
+    await runUntil(() => vrrp.connections).toBe(1);
     await put(servers, '    only_when_master: true\n', 1);
     vrrp.send(report('BACKUP'));
-    await eventually(async () => (await agent.state()).waiting).toEqual(['http']);
+    await runUntil(async () => (await agent.state()).waiting).toEqual(['http']);
     expect(await agent.weights()).toBe('none');
     expect(servers.map(({ requests }) => requests)).toEqual([0, 0, 0]);
     vrrp.send(report('MASTER'));
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(() => agent.weights()).toBe(ALL);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.21:80', { active: 5 });
     vrrp.send(report('BACKUP', Date.now() + 60_000));
     vrrp.send(report('BACKUP', Date.now() + 60_000));
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('BACKUP');
+    await runUntil(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('BACKUP');
     expect(await agent.weights()).toBe(ALL);
     vrrp.send(report('BACKUP'));
-    await eventually(() => agent.weights()).toBe('none');
+    await runUntil(() => agent.weights()).toBe('none');
     expect((await agent.state()).alarms.filter((alarm) => alarm.includes('http'))).toEqual([]);
   });
 
   it('is reconciled once for a burst of reports, and again after a failure', async () => {
-    const vrrp = await agent.startVrrp();
-    const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
+    const vrrp = agent.startVrrp();
+    const servers = [agent.realserver(1), agent.realserver(2), agent.realserver(3)];
     await agent.start();
-    await eventually(() => vrrp.connections).toBe(1);
+    await runUntil(() => vrrp.connections).toBe(1);
     await put(servers, '    only_when_master: true\n', 1);
-    await eventually(async () => (await agent.state()).waiting).toEqual(['http']);
+    await runUntil(async () => (await agent.state()).waiting).toEqual(['http']);
     const apply = vi.spyOn(agent.ipvs, 'apply').mockRejectedValueOnce(new Error('no room'));
     const read = vi.spyOn(agent.ipvs, 'read');
     for (let count = 0; count < 200; count++) vrrp.send(report('MASTER'));
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(() => agent.weights()).toBe(ALL);
     expect(read.mock.calls.length).toBeLessThan(100);
     apply.mockRestore();
     read.mockRestore();
   });
 
   it('stays programmed across an agent restart, before the VRRP process has reported', async () => {
-    const vrrp = await agent.startVrrp();
-    const servers = [await agent.realserver(1), await agent.realserver(2), await agent.realserver(3)];
+    const vrrp = agent.startVrrp();
+    const servers = [agent.realserver(1), agent.realserver(2), agent.realserver(3)];
     await agent.start();
     await put(servers, '    only_when_master: true\n', 1);
-    await eventually(() => vrrp.connections).toBe(1);
+    await runUntil(() => vrrp.connections).toBe(1);
     vrrp.send(report('MASTER'));
-    await eventually(() => agent.weights()).toBe(ALL);
+    await runUntil(() => agent.weights()).toBe(ALL);
     await agent.stop();
     const before = agent.ipvs.changes.length;
     await agent.start();
-    await eventually(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
+    await runUntil(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
   });
 });

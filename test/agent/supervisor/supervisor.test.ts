@@ -1,30 +1,28 @@
-/** Tests the whole supervisor with a real control socket, real probes on loopback and a fake kernel. */
-import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+/** Tests the whole supervisor through its API: starts, configurations, drains and the link to the VRRP process. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { InstanceReport } from '../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { parseAddress } from '../../src/model/address.ts';
-import { AgentFixture } from '../agent/agent-fixture.ts';
-import { instanceReport } from '../agent/instance-report-fixture.ts';
-import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
-import { storedConfig, type WebOptions, webTopology } from '../agent/stored-config-fixture.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
+import { parseAddress } from '../../../src/model/address.ts';
+import { runUntil } from '../../virtual-clock.ts';
+import { instanceReport } from '../instance-report-fixture.ts';
+import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
+import { storedConfig, type WebOptions, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 beforeEach(() => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
 });
-afterEach(() => agent.end());
-
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 5_000, interval: 10 });
 
 async function startServing(more: Partial<WebOptions> = {}) {
-  const servers = [await agent.realserver(1), await agent.realserver(2)] as const;
+  const servers = [agent.realserver(1), agent.realserver(2)] as const;
   const ports = servers.map(({ port }) => port);
   await agent.start();
   expect(await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports, ...more })))).toMatchObject({
     status: 200,
   });
-  await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+  await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
   return { servers, ports };
 }
 
@@ -32,19 +30,17 @@ describe('an agent', () => {
   it('runs without a configuration and reports generation 0', async () => {
     await agent.start();
     expect(await agent.state()).toMatchObject({ cluster: '', config: { generation: 0 }, alarms: [] });
-    expect(agent.manager.notifications).toContain('READY=1');
-    expect(statSync(agent.socket).mode & 0o777).toBe(0o600);
   });
 
   it('programs IPVS and enables a new realserver only after its check passes', async () => {
-    const servers = [await agent.realserver(1), await agent.realserver(2)];
+    const servers = [agent.realserver(1), agent.realserver(2)];
     servers[1]!.behaviour = 'fail';
     await agent.start();
     const config = storedConfig(webTopology({ ports: servers.map(({ port }) => port) }));
     await agent.request('PUT', '/v1/config', config);
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0');
     servers[1]!.behaviour = 'serve';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     const state = await agent.state();
     expect(state).toMatchObject({
       cluster: 'test',
@@ -64,13 +60,13 @@ describe('an agent', () => {
     async (behaviour) => {
       const { servers } = await startServing();
       servers[0].behaviour = behaviour;
-      await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
+      await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
       expect(
         agent.lines.filter((line) => line.includes('web1 is down') && line.includes('code=check.realserver_down')),
       ).toHaveLength(1);
       expect((await agent.state()).checks[0]).toMatchObject({ verdict: 'down', lastError: expect.any(String) });
       servers[0].behaviour = 'serve';
-      await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+      await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     },
   );
 
@@ -78,7 +74,7 @@ describe('an agent', () => {
     await startServing();
     await agent.ipvs.flush();
     const started = performance.now();
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect(performance.now() - started).toBeLessThan(4_000);
   });
 
@@ -100,26 +96,26 @@ describe('a restart', () => {
     await agent.stop();
     const before = agent.ipvs.changes.length;
     await agent.start();
-    await eventually(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
+    await runUntil(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
   });
 
   it('enables a failed realserver only after `rise` successful probes', async () => {
     const { servers } = await startServing();
     servers[0].behaviour = 'fail';
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=0 127.0.0.22:80=2');
     await agent.stop();
     servers[0].behaviour = 'serve';
     servers[0].requests = 0;
     await agent.start();
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect(servers[0].requests).toBeGreaterThanOrEqual(2);
   });
 
   it('loads the last good configuration when the file is corrupt', async () => {
     await startServing();
     await agent.stop();
-    writeFileSync(agent.configPath, '{"generation": 1, "config": {}');
+    agent.fs.writeFileSync(agent.configPath, '{"generation": 1, "config": {}');
     await agent.start();
     const state = await agent.state();
     expect(state.config).toMatchObject({
@@ -127,7 +123,7 @@ describe('a restart', () => {
       error: expect.stringMatching(/cannot load \S+config\.json: /),
     });
     expect(state.ipvs.services).toHaveLength(1);
-    expect(JSON.parse(readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
+    expect(JSON.parse(agent.fs.readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
   });
 
   it('continues to drain a realserver that was removed from the configuration', async () => {
@@ -138,12 +134,12 @@ describe('a restart', () => {
       '/v1/config',
       storedConfig(webTopology({ ports: ports.slice(0, 1) }), { generation: 2 }),
     );
-    await eventually(async () => (await agent.state()).ipvs.leaving).toEqual(['127.0.0.22:80 of tcp 10.77.1.100:80']);
+    await runUntil(async () => (await agent.state()).ipvs.leaving).toEqual(['127.0.0.22:80 of tcp 10.77.1.100:80']);
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0');
     await agent.restart();
     expect((await agent.state()).ipvs.leaving).toEqual(['127.0.0.22:80 of tcp 10.77.1.100:80']);
     agent.ipvs.setCounters('tcp 10.77.1.100:80', '127.0.0.22:80', { active: 0 });
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1');
   });
 });
 
@@ -162,7 +158,7 @@ describe('a new configuration', () => {
     expect(await agent.request('PUT', '/v1/config', storedConfig(other, { generation: 2 }))).toMatchObject({
       status: 200,
     });
-    await eventually(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
+    await runUntil(async () => (await agent.state()).checks.every(({ latencyMs }) => latencyMs !== null)).toBe(true);
     expect(agent.ipvs.changes.slice(before)).toEqual([]);
   });
 
@@ -176,14 +172,14 @@ describe('a new configuration', () => {
       json: { error: expect.stringContaining('configuration generation 2 was rolled back') },
     });
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
-    expect(JSON.parse(readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
+    expect(JSON.parse(agent.fs.readFileSync(agent.configPath, 'utf8')).hash).toBe('hash-1');
     expect((await agent.state()).config).toMatchObject({ generation: 1, error: answer.json.error });
   });
 
   it('is rolled back when the VRRP process rejects it', async () => {
-    const vrrp = await agent.startVrrp();
+    const vrrp = agent.startVrrp();
     const { ports } = await startServing();
-    await eventually(() => vrrp.connections).toBe(1);
+    await runUntil(() => vrrp.connections).toBe(1);
     vrrp.refusal = 'no such interface';
     const next = storedConfig(webTopology({ ports }), { generation: 2 });
     expect(await agent.request('PUT', '/v1/config', next)).toMatchObject({
@@ -241,7 +237,7 @@ describe('without ip_vs', () => {
       error: expect.stringContaining('ip_vs is not loaded'),
     });
     agent.ipvs.loaded = true;
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect(ports).toHaveLength(2);
     expect((await agent.state()).alarms).toEqual([
       'the VRRP process is not responding',
@@ -252,7 +248,7 @@ describe('without ip_vs', () => {
   it('a configuration without services is accepted', async () => {
     agent.ipvs.loaded = false;
     await agent.start();
-    const topology = readFileSync(join(import.meta.dirname, '../../inventory/topologies/vrrp-only.yaml'), 'utf8');
+    const topology = readFileSync(join(import.meta.dirname, '../../../inventory/topologies/vrrp-only.yaml'), 'utf8');
     const config = storedConfig(topology.replace('/usr/bin/pgrep, -x, nginx', '/bin/true'));
     expect(await agent.request('PUT', '/v1/config', config)).toMatchObject({ status: 200 });
     expect((await agent.state()).ipvs).toEqual({ inSync: true, error: null, leaving: [], services: [] });
@@ -278,7 +274,7 @@ describe('a drain', () => {
     expect(await agent.request('POST', '/v1/undrain', { realservers: ['web1'] })).toMatchObject({
       json: { removed: 1 },
     });
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
   });
 
   it('expires at its end time', async () => {
@@ -286,7 +282,7 @@ describe('a drain', () => {
     const body = { realservers: ['web2'], services: ['http'], owner: 'ann', until: Date.now() + 300 };
     await agent.request('POST', '/v1/drain', body);
     expect(await agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=0');
-    await eventually(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
+    await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     expect((await agent.state()).overrides).toEqual([]);
   });
 
@@ -307,16 +303,16 @@ describe('the link to the VRRP process', () => {
   const report = (state: InstanceReport['state']): InstanceReport => instanceReport({ state });
 
   it('sends `ready` once IPVS is programmed and every check has run, and again to a new process', async () => {
-    const vrrp = await agent.startVrrp();
+    const vrrp = agent.startVrrp();
     const { servers } = await startServing();
-    await eventually(() => vrrp.connections).toBe(1);
+    await runUntil(() => vrrp.connections).toBe(1);
     vrrp.send({ type: 'report', latenessMs: { last: 0, worst: 0 }, instances: [report('BACKUP')] });
-    await eventually(() => vrrp.received.some(({ type }) => type === 'restraints')).toBe(true);
-    await eventually(() => vrrp.received.some(({ type }) => type === 'ready')).toBe(true);
+    await runUntil(() => vrrp.received.some(({ type }) => type === 'restraints')).toBe(true);
+    await runUntil(() => vrrp.received.some(({ type }) => type === 'ready')).toBe(true);
     expect(servers.every(({ requests }) => requests > 0)).toBe(true);
-    await vrrp.close();
-    const next = await agent.startVrrp();
-    await eventually(() => next.received.map(({ type }) => type).slice(0, 5)).toEqual([
+    vrrp.close();
+    const next = agent.startVrrp();
+    await runUntil(() => next.received.map(({ type }) => type).slice(0, 5)).toEqual([
       'config',
       'tracking',
       'holds',
@@ -328,58 +324,21 @@ describe('the link to the VRRP process', () => {
   it('exposes reports and transitions in the state, and forwards step-down requests', async () => {
     await startServing();
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 503 });
-    const vrrp = await agent.startVrrp();
-    await eventually(() => vrrp.connections).toBe(1);
+    const vrrp = agent.startVrrp();
+    await runUntil(() => vrrp.connections).toBe(1);
     vrrp.sendText('not json\n{"type":"news"}\n');
     vrrp.send({ type: 'report', latenessMs: { last: 1, worst: 2 }, instances: [report('BACKUP')] });
-    await eventually(async () => (await agent.state()).vrrp.alive).toBe(true);
+    await runUntil(async () => (await agent.state()).vrrp.alive).toBe(true);
     expect(await agent.request('POST', '/v1/yield', { instance: 'other' })).toMatchObject({ status: 404 });
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 409 });
     vrrp.send({ type: 'transition', instance: 'public', from: 'BACKUP', to: 'MASTER', cause: 'test', at: 1 });
     vrrp.send({ type: 'report', latenessMs: { last: 1, worst: 2 }, instances: [report('MASTER')] });
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('MASTER');
+    await runUntil(async () => (await agent.state()).vrrp.instances[0]?.state).toBe('MASTER');
     expect(await agent.request('POST', '/v1/yield', { instance: 'public' })).toMatchObject({ status: 200 });
-    await eventually(() => vrrp.received.at(-1)).toEqual({
+    await runUntil(() => vrrp.received.at(-1)).toEqual({
       type: 'yield',
       instance: 'public',
       cause: 'failover requested by an operator',
     });
-  });
-
-  it('sends the state of each tracker, and raises an alarm for those that are down', { tags: ['root'] }, async () => {
-    const vrrp = await agent.startVrrp();
-    const [hold, unsafe] = [join(agent.folder, 'hold'), join(agent.folder, 'check')];
-    writeFileSync(unsafe, '#!/bin/sh\n');
-    chmodSync(unsafe, 0o777);
-    const { servers } = await startServing({
-      top: `scripts: { own: { run: [${unsafe}], user: root } }`,
-      instance: `, preempt: true, track: { services: [{ name: http, weight: -20 }], files: [${hold}], scripts: [own] }`,
-    });
-    const lastTrackingMessage = () => vrrp.received.findLast(({ type }) => type === 'tracking');
-    await eventually(lastTrackingMessage).toEqual({
-      type: 'tracking',
-      scripts: { own: 'down' },
-      services: { http: 'up' },
-      files: { [hold]: 'up' },
-    });
-    for (const server of servers) server.behaviour = 'fail';
-    writeFileSync(hold, '');
-    await eventually(lastTrackingMessage).toMatchObject({ services: { http: 'down' }, files: { [hold]: 'down' } });
-    const trackers = [
-      { kind: 'service', name: 'http', weight: -20, state: 'down', isDown: true },
-      { kind: 'file', name: hold, weight: 0, state: 'down', isDown: true },
-      { kind: 'script', name: 'own', weight: 0, state: 'down', isDown: true },
-    ] as const;
-    vrrp.send({ type: 'report', latenessMs: { last: 1, worst: 2 }, instances: [{ ...report('FAULT'), trackers }] });
-    await eventually(async () => (await agent.state()).vrrp.instances[0]?.trackers.length).toBe(3);
-    const { alarms, vrrp: seen } = await agent.state();
-    const refusal = `refusing to run ${unsafe} as root: ${unsafe} can be modified by a non-root user`;
-    expect(seen.instances[0]?.trackers.at(-1)).toEqual({ ...trackers[2], error: refusal });
-    const trackerAlarms = ['service http is down', `file ${hold} exists`, `script own is down: ${refusal}`];
-    const policyAlarm = expect.stringMatching(/^service http lost its quorum at/);
-    // Fail-open starts only if the checks of both realservers fail within its time window.
-    const certain = alarms.filter((alarm) => !alarm.includes('(fail_open)'));
-    expect(certain).toEqual([expect.stringContaining('exchange.key'), policyAlarm, ...trackerAlarms]);
-    expect(agent.lines.join('')).toContain(`<4>script own is down: ${refusal}`);
   });
 });

@@ -1,20 +1,17 @@
-/** Tests holds through the control socket: delivery to the VRRP process, persistence, expiry and release. */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AgentFixture } from '../agent/agent-fixture.ts';
-import { instanceReport } from '../agent/instance-report-fixture.ts';
-import { storedConfig, webTopology } from '../agent/stored-config-fixture.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { runUntil } from '../../virtual-clock.ts';
+import { instanceReport } from '../instance-report-fixture.ts';
+import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { VirtualAgent } from '../virtual-agent.ts';
 
-let agent: AgentFixture;
+let agent: VirtualAgent;
 beforeEach(async () => {
-  agent = new AgentFixture();
+  agent = new VirtualAgent();
   await agent.start();
   await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] })));
 });
-afterEach(() => agent.end());
 
-const eventually = <T>(value: () => T | Promise<T>) => expect.poll(value, { timeout: 5_000, interval: 10 });
 const hold = (more: object = {}) =>
   agent.request('POST', '/v1/hold', { owner: 'ann@ops', instance: 'public', ...more });
 const release = (body?: object) => agent.request('POST', '/v1/release', body);
@@ -25,15 +22,15 @@ const lastHolds = () => {
 
 describe('a hold', () => {
   it('is sent to the VRRP process immediately, and again after that process restarts', async () => {
-    const vrrp = await agent.startVrrp();
-    await eventually(lastHolds).toEqual([]);
+    const vrrp = agent.startVrrp();
+    await runUntil(lastHolds).toEqual([]);
     expect(await hold({ reason: 'new cable' })).toMatchObject({ status: 200 });
-    await eventually(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
-    await vrrp.close();
-    await agent.startVrrp();
-    await eventually(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
+    await runUntil(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
+    vrrp.close();
+    agent.startVrrp();
+    await runUntil(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
     await release();
-    await eventually(lastHolds).toEqual([]);
+    await runUntil(lastHolds).toEqual([]);
   });
 
   it('lasts ten minutes by default, appears in the state, and survives a restart', async () => {
@@ -48,16 +45,16 @@ describe('a hold', () => {
   });
 
   it('expires and logs the expiry', async () => {
-    const vrrp = await agent.startVrrp();
-    await eventually(lastHolds).toEqual([]);
+    const vrrp = agent.startVrrp();
+    await runUntil(lastHolds).toEqual([]);
     await hold({ forMs: 200 });
-    await eventually(() => vrrp.received.some((toVrrp) => toVrrp.type === 'holds' && toVrrp.holds.length === 1)).toBe(
+    await runUntil(() => vrrp.received.some((toVrrp) => toVrrp.type === 'holds' && toVrrp.holds.length === 1)).toBe(
       true,
     );
-    await eventually(lastHolds).toEqual([]);
+    await runUntil(lastHolds).toEqual([]);
     expect((await agent.state()).holds).toEqual([]);
     // The hold ends on time, and the next reconciliation logs that.
-    await eventually(() =>
+    await runUntil(() =>
       agent.lines.filter((line) => line.includes('the hold on public placed by ann@ops has expired')),
     ).toHaveLength(1);
   });
@@ -80,7 +77,7 @@ describe('a hold', () => {
   it('is dropped with a log message if holds.json is corrupt', async () => {
     await hold();
     await agent.stop();
-    writeFileSync(join(agent.folder, 'holds.json'), '[{"instance": 1}]');
+    agent.fs.writeFileSync(join(agent.folder, 'holds.json'), '[{"instance": 1}]');
     await agent.start();
     expect((await agent.state()).holds).toEqual([]);
     expect(agent.lines.some((line) => line.includes('saved holds are missing: holds[0].instance'))).toBe(true);
@@ -96,23 +93,23 @@ describe('a joining director', () => {
       instances: [instanceReport({ advertsReceived })],
     });
   const joinInstance = async (instance: string) => {
-    writeFileSync(join(agent.folder, 'joining.json'), JSON.stringify([{ instance, since: 1 }]));
+    agent.fs.writeFileSync(join(agent.folder, 'joining.json'), JSON.stringify([{ instance, since: 1 }]));
     await agent.request('PUT', '/v1/config', storedConfig(webTopology({ ports: [1] }), { generation: 2 }));
-    await agent.startVrrp();
+    agent.startVrrp();
   };
 
   it('is held across a restart until it has heard the MASTER, and never again afterwards', async () => {
     await joinInstance('public');
-    await eventually(lastHolds).toEqual(WAITING);
+    await runUntil(lastHolds).toEqual(WAITING);
     await agent.restart();
-    await eventually(async () => {
+    await runUntil(async () => {
       report(0);
       return (await agent.state()).vrrp.instances;
     }).toHaveLength(1);
     expect((await agent.state()).holds).toMatchObject([{ instance: 'public', owner: 'lvsctl join', until: null }]);
     expect(lastHolds()).toEqual(WAITING);
     report(1);
-    await eventually(lastHolds).toEqual([]);
+    await runUntil(lastHolds).toEqual([]);
     await agent.restart();
     expect((await agent.state()).holds).toEqual([]);
   });
