@@ -319,8 +319,10 @@ describe('architecture', () => {
 
   it('spreads no object or array literal, whose members can be written directly', () => {
     const found = globSync('{src,vm-lab,bin,test}/**/*.{ts,tsx}', { cwd: ROOT }).filter((file) => {
+      const text = readFileSync(resolve(ROOT, file), 'utf8');
+      if (!/\.\.\.\s*[[{]/.test(text)) return false;
       let hasLiteralSpread = false;
-      const { program } = parseSync(file, readFileSync(resolve(ROOT, file), 'utf8'));
+      const { program } = parseSync(file, text);
       new Visitor({
         SpreadElement({ argument }) {
           hasLiteralSpread ||= argument.type === 'ObjectExpression' || argument.type === 'ArrayExpression';

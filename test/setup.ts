@@ -11,3 +11,6 @@ declare module 'vitest' {
 }
 
 fc.configureGlobal({ seed: inject('seed'), numRuns: inject('soak') ? 10_000 : 100 });
+
+// vitest records 100 frames, which makes each expected error, such as a missing file, slow.
+Error.stackTraceLimit = 15;

@@ -49,9 +49,10 @@ describe('lvsctl alert test', { tags: ['hosts'], timeout: 120_000 }, () => {
     [lb1, lb2, hook, mail] = [new SshDirector('lb1'), new SshDirector('lb2'), new WebhookServer(), new SmtpServer()];
     both = [lb1, lb2];
     await Promise.all([hook.start(), mail.start()]);
-    base = webTopology({ ports: [(await lb1.agent.realserver(1)).port] })
-      .replace('timeout: 150ms', 'timeout: 20s') // A probe that times out on a busy machine would raise an alert.
-      .replaceAll('eth1: 10.77.1.', `eth1: 127.8.${host}.`);
+    base = webTopology({ ports: [(await lb1.agent.realserver(1)).port] }).replaceAll(
+      'eth1: 10.77.1.',
+      `eth1: 127.8.${host}.`,
+    );
     await Promise.all(both.map((director) => director.start(base)));
     await Promise.all(both.map((director) => director.listen()));
   }, 120_000);

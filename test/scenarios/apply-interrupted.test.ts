@@ -152,10 +152,10 @@ describe('lvsctl apply', { tags: ['hosts'] }, () => {
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),
       dies: fc.constantFrom('lvsctl', 'its connections'),
       // Uploading the 40 MB release again is slow, so only soak runs do it.
-      before: fc.constantFrom('', 'systemctl stop lvs-agent.service', ...(inject('soak') ? [INVALIDATE_RELEASE] : [])),
+      before: fc.constantFrom('', 'systemctl stop lvs-agent.service', INVALIDATE_RELEASE),
       isReleased: fc.boolean(),
     }),
-    { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
+    { seed: inject('seed'), numRuns: 25 },
   );
 
   it(`converges after each of ${killPoints.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {

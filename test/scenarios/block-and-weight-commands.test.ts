@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { KernelError } from '../../src/agent/kernel/kernel-error.ts';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
@@ -31,10 +30,8 @@ const readWeights = () => Promise.all(both.map(async ({ agent }) => (await agent
 
 describe('over SSH', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
-    await buildNative();
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
     const topology = webTopology({ ports: servers.map(({ port }) => port) })
-      .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
       .replace('eth1: 10.77.1.11', `eth1: 127.43.${host}.11`)
       .replace('eth1: 10.77.1.12', `eth1: 127.43.${host}.12`);
     await Promise.all(both.map((director) => director.start(topology)));

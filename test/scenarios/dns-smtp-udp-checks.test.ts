@@ -3,12 +3,9 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/health-check.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
 import { CheckTargetServer, runCheck } from './check-target-server.ts';
-
-beforeAll(() => buildNative(), 60_000);
 
 describe('dns, against unbound', { tags: ['namespaces', 'unbound'] }, () => {
   const LONG = Array.from({ length: 12 }, (_, index) => `${index}`.padEnd(100, 'x'));

@@ -6,7 +6,6 @@ import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
 import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 
@@ -23,10 +22,8 @@ const both = [lb1, lb2] as const;
 let files: readonly string[];
 
 beforeAll(async () => {
-  await buildNative();
   const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
-    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
     .replace('eth1: 10.77.1.11', `eth1: 127.9.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
   await Promise.all(both.map((director) => director.start(topology)));

@@ -6,12 +6,9 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import type { CheckConfig } from '../../src/model/config/health-check.ts';
 import { buildCheck } from '../agent/checks/probes/probe-builders.ts';
 import { CheckTargetServer, runCheck } from './check-target-server.ts';
-
-beforeAll(() => buildNative(), 60_000);
 
 const PAGE = 'ok: all is well\n';
 const md5 = (text: string) => createHash('md5').update(text).digest('hex');

@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer, getCACertificates } from 'node:tls';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ProbeResult } from '../../src/agent/checks/health/check-state.ts';
 import { loadTrustStore } from '../../src/agent/checks/probes/tls-trust-store.ts';
 import { LoopbackServers } from '../agent/checks/probes/loopback-servers.ts';
@@ -63,19 +63,25 @@ describe("the system's CAs", () => {
     expect(toFingerprints(await readCas())).toEqual(toFingerprints(getCACertificates('system')));
   });
 
-  it('are read again when a CA is removed or added', { timeout: 60_000 }, async () => {
+  it('are read again when a CA is removed or added', async () => {
+    // The files are compared every 5 s, so each attempt moves the clock on by that much.
+    let nowMs = performance.now();
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    onTestFinished(() => clock.mockRestore());
     const [path, clientCertificate] = [
       join(folder, 'root.pem'),
       { cert: join(folder, 'valid'), key: join(folder, 'key') },
     ];
     const root = readFileSync(path);
-    const countPassed = async () =>
-      [await probe('valid', {}), await probe('valid', { clientCertificate })].filter(({ ok }) => ok).length;
+    const countPassed = async () => {
+      nowMs += 5_000;
+      return [await probe('valid', {}), await probe('valid', { clientCertificate })].filter(({ ok }) => ok).length;
+    };
     expect(await countPassed()).toBe(2);
     writeFileSync(path, '');
-    await expect.poll(countPassed, { timeout: 25_000, interval: 200 }).toBe(0);
+    await expect.poll(countPassed).toBe(0);
     writeFileSync(path, root);
-    await expect.poll(countPassed, { timeout: 25_000, interval: 200 }).toBe(2);
+    await expect.poll(countPassed).toBe(2);
   });
 });
 

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
 import { LVSCTL, type LvsctlProcess, startBuiltLvsctl } from './lvsctl-process.ts';
@@ -33,11 +32,9 @@ let proxies: readonly SshProxy[] = [];
 let count = 0;
 
 beforeAll(async () => {
-  await buildNative();
   const { agent } = directors[0];
   const servers = [await agent.realserver(1), await agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
-    .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
     .replace('eth1: 10.77.1.11', `eth1: 127.11.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.11.${host}.12`);
   await Promise.all(directors.map((director) => director.start(topology)));
@@ -148,7 +145,7 @@ describe('lvsctl maintain', { tags: ['hosts'] }, () => {
       dies: fc.constantFrom('lvsctl', 'its connections'),
       isReleased: fc.boolean(),
     }),
-    { seed: inject('seed'), numRuns: inject('soak') ? 50 : 3 },
+    { seed: inject('seed'), numRuns: 50 },
   );
 
   it(`completes after each of ${killPoints.length} random kills`, { timeout: 60_000 * killPoints.length }, async () => {

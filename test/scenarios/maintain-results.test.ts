@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { startBuiltLvsctl } from './lvsctl-process.ts';
 import { SshDirector } from './ssh-director.ts';
 import { startSshProxy } from './ssh-proxy.ts';
@@ -54,7 +53,6 @@ const listDrained = async () => (await directors[0].agent.state()).overrides.map
 
 describe('lvsctl maintain', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
-    await buildNative();
     await Promise.all(directors.map((director) => director.start(TOPOLOGY)));
     await Promise.all(directors.map((director) => director.listen()));
     proxies = await Promise.all(directors.map(({ ssh }) => startSshProxy(ssh)));

@@ -179,18 +179,26 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
 
 it('each alert fires for its own fault and for no other', async () => {
   expect(Object.keys(FAULTS_BY_ALERT)).toEqual(rules.map(({ alert }) => alert));
-  const firing = (alert: string) => `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
-  // Only what is forgotten needs a day. The other cases use one hour, because promtool evaluates every minute.
-  const tests = [['', []] as const, ...Object.entries(FAULTS_BY_ALERT)].map(([broken, change]) => ({
+  const toTest = ([broken, change], time) => ({
     interval: '1m',
     input_series: buildClusterSeries(change),
-    promql_expr_test: rules.map(({ alert }) => ({
-      expr: firing(alert),
-      eval_time: /^$|Forgotten/.test(broken) ? '25h' : '1h',
-      exp_samples: [{ labels: '{}', value: alert === broken ? 1 : 0 }],
-    })),
-  }));
-  await expectRuleTestsPass(tests);
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: time,
+        exp_samples: broken === '' ? [] : [{ labels: `{alertname="${broken}"}`, value: 1 }],
+      },
+    ],
+  });
+  // Only what is forgotten needs a day, and promtool takes long to evaluate a day minute by minute.
+  const cases = [['', []], ...Object.entries(FAULTS_BY_ALERT)];
+  const quick = cases.filter(([broken]) => !/Forgotten/.test(broken));
+  const slow = cases.filter(([broken]) => /^$|Forgotten/.test(broken));
+  await expectRuleTestsPass(quick.map((own) => toTest(own, '30m')));
+  await expectRuleTestsPass(
+    slow.map((own) => toTest(own, '25h')),
+    '30m',
+  );
 });
 
 it('alerts fire when all series of all directors disappear', async () => {
@@ -206,9 +214,9 @@ it('alerts fire when all series of all directors disappear', async () => {
   await expectRuleTestsPass([{ interval: '1m', input_series: series, promql_expr_test: [test] }]);
 });
 
-async function expectRuleTestsPass(tests: readonly object[]): Promise<void> {
+async function expectRuleTestsPass(tests: readonly object[], interval = '1m'): Promise<void> {
   const file = join(folder, 'test.yaml');
-  writeFileSync(file, stringify({ rule_files: [RULES], evaluation_interval: '1m', tests }));
+  writeFileSync(file, stringify({ rule_files: [RULES], evaluation_interval: interval, tests }));
   const { output, succeeded } = await promtool('test', 'rules', file);
   expect([succeeded, output]).toEqual([true, expect.stringContaining('SUCCESS')]);
 }

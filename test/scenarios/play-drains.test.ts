@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
@@ -33,11 +32,9 @@ function play(hosts: string, task: object) {
 
 describe('on a running cluster', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
-    await buildNative();
     const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
     const service = '  mail: { listen: 10.77.1.100:25, mode: dr, checks: [{ tcp: 1, interval: 1m }] }\n';
     const topology = webTopology({ ports: servers.map(({ port }) => port), service })
-      .replace('timeout: 150ms', 'timeout: 5s') // Probes must not time out on a busy machine.
       .replace('eth1: 10.77.1.11', `eth1: 127.23.${host}.11`)
       .replace('eth1: 10.77.1.12', `eth1: 127.23.${host}.12`);
     await Promise.all(both.map((director) => director.start(topology)));

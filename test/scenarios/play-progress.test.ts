@@ -3,10 +3,9 @@
 // @module-tag sshd
 // @module-tag tmux
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
-import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { readRuns } from '../../src/controller/output/command-progress-log.ts';
 import { getLatestHostActivity } from '../../src/controller/tui/data/command-progress-per-host.ts';
@@ -20,7 +19,6 @@ let sshd: Sshd;
 const terminal = new Terminal();
 
 beforeAll(async () => {
-  if (!existsSync(resolve(ROOT, 'dist/cli.js'))) await execa(process.execPath, [resolve(ROOT, 'bin/build.ts')]);
   sshd = await startSshd();
   await terminal.open({ columns: 90, rows: 24 });
 });

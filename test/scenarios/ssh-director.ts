@@ -29,13 +29,13 @@ export class SshDirector {
     await this.agent.request('PUT', '/v1/config', storedConfig(topology, { self: this.name }));
   }
 
-  /** Starts sshd in a mount namespace that has the agent's files at their production paths and an empty ~/.bashrc. */
+  /** Starts sshd in a mount namespace that has the agent's files at their production paths. */
   async listen(): Promise<void> {
     const release = join(this.agent.folder, 'current');
     mkdirSync(release, { recursive: true });
     copyFileSync(resolve(ROOT, 'dist/native', process.arch, 'stdio'), join(release, 'stdio'));
     const prepare = `mount -t tmpfs none /opt && mkdir -p /opt/lvs-agent/current && mount --bind "$1" /opt/lvs-agent/current &&
-      { [ ! -e ~/.bashrc ] || mount --bind /dev/null ~/.bashrc; } && mount -t tmpfs none /run && mkdir /run/sshd && ln -s "$2" /run/lvs-agent && shift 2 && exec "$@"`;
+      mount -t tmpfs none /run && mkdir /run/sshd && ln -s "$2" /run/lvs-agent && shift 2 && exec "$@"`;
     const wrap = [
       'unshare',
       '--mount',

@@ -1,6 +1,6 @@
 /** Tests the built `lvsctl top` in a real terminal, over SSH, against two agents with fake kernels. */
 import { randomInt } from 'node:crypto';
-import { chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
@@ -23,10 +23,8 @@ let files = '';
 let terminal: Terminal;
 
 beforeAll(async () => {
-  if (!existsSync(resolve(ROOT, 'dist/cli.js'))) await execa(process.execPath, [resolve(ROOT, 'bin/build.ts')]);
   const servers = [await lb1.agent.realserver(1), await lb1.agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
-    .replace('timeout: 150ms', 'timeout: 5s')
     .replace('eth1: 10.77.1.11', `eth1: 127.9.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.9.${host}.12`);
   await Promise.all(both.map((director) => director.start(topology)));

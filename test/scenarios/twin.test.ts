@@ -4,8 +4,7 @@ import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { buildNative } from '../../bin/build-native.ts';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withRealtimePriority } from '../realtime.ts';
 
 const TWIN = resolve(import.meta.dirname, '../../dist/native', process.arch, 'twin');
@@ -13,7 +12,6 @@ const TWIN = resolve(import.meta.dirname, '../../dist/native', process.arch, 'tw
 let folder = '';
 let child: ChildProcess | undefined;
 
-beforeAll(() => buildNative(), 60_000);
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'twin-'));
 });

@@ -3,7 +3,7 @@
  * after the login. Each command must exit, and name lb2.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { LVSCTL } from './lvsctl-process.ts';
 import { SystemdCluster } from './systemd-cluster.ts';
@@ -104,7 +104,7 @@ describe('a cluster', { tags: ['hosts'], timeout: 600_000 }, () => {
   });
   afterAll(() => cluster?.stop());
 
-  describe('whose connection to lb2 goes silent', { skip: !inject('soak') }, () => {
+  describe('whose connection to lb2 goes silent', () => {
     const pattern = /lb2.*(timed out|connection was lost)/;
 
     beforeAll(async () => {
@@ -140,7 +140,7 @@ describe('a cluster', { tags: ['hosts'], timeout: 600_000 }, () => {
       expect([exitCode, stderr]).toEqual([3, expect.stringContaining('lb2 cannot tell which hosts are in use')]);
     });
 
-    it.runIf(inject('soak')).each(LOCKED)('ends lvsctl %s', async (command) => {
+    it.each(LOCKED)('ends lvsctl %s', async (command) => {
       if (command.startsWith('rollback')) await apply();
       await signalAgent('STOP');
       await expectExit(command, start(command), pattern);

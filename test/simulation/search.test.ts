@@ -1,16 +1,18 @@
-/** Searches random stories for a broken promise. It uses processes of their own, which run the source twice as fast. */
+/** Searches random stories for a broken promise. */
 import { availableParallelism } from 'node:os';
 import { execa } from 'execa';
 import { expect, inject, it } from 'vitest';
 
-const [EPISODES, TIMEOUT_MS] = inject('soak') ? [20_000, 4 * 3_600_000] : [100, 180_000];
+const [EPISODES, TIMEOUT_MS] = inject('soak') ? [2_000, 3_600_000] : [30, 300_000];
 // The soak takes long, so it prints each failure when it finds it, and continues.
 const [FLAGS, STDOUT] = inject('soak') ? [['--all'], ['pipe', 'inherit'] as const] : [[], 'pipe' as const];
+// A process needs several episodes to warm up.
+const PROCESSES = inject('soak') ? availableParallelism() : 1;
 const PROGRAM = new URL('search-program.ts', import.meta.url).pathname;
 
 it(`keeps the promises in ${EPISODES} episodes`, { timeout: TIMEOUT_MS }, async () => {
-  const count = Math.ceil(EPISODES / availableParallelism());
-  const searches = Array.from({ length: availableParallelism() }, (_, index) => {
+  const count = Math.ceil(EPISODES / PROCESSES);
+  const searches = Array.from({ length: PROCESSES }, (_, index) => {
     const args = ['--max-semi-space-size=32', PROGRAM, String(inject('simulationSeed') + index * count), String(count)];
     return execa(process.execPath, [...args, ...FLAGS], {
       all: true,

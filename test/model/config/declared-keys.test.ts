@@ -1,7 +1,7 @@
 /** A key that is declared once must reach the configuration, the export, the import and the error messages. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import { exportKeepalived } from '../../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import { CHECKER_GRAMMAR, VRRP_GRAMMAR } from '../../../src/controller/convert/keepalived/import/grammar.ts';
 import { toCanonicalJson } from '../../../src/model/config/canonical-json.ts';
@@ -31,7 +31,7 @@ function parseValue(parser, yaml) {
 
 /** Skips the rules that compare keys with each other, so that any one key can be set. */
 function resolve(tree) {
-  const rawTopology = parseValue(topology, stringify(tree));
+  const rawTopology = parseValue(topology, JSON.stringify(tree));
   return rawTopology && resolveConfig({ rawTopology, base: '/', report: () => {} });
 }
 
@@ -52,7 +52,7 @@ describe('a declared key', () => {
         expect(field.fallback(), path).toEqual(parseValue(field.parser, field.defaultText));
   });
 
-  it('changes the configuration', { timeout: 60_000 }, () => {
+  it('changes the configuration', () => {
     const full = parse(readFileSync(new URL('../../../inventory/topologies/full.yaml', import.meta.url), 'utf8'), {
       merge: true,
     });
@@ -64,6 +64,8 @@ describe('a declared key', () => {
       mapping[key] = own;
       return config !== undefined && toCanonicalJson(config) !== before;
     };
+    // loadTopology applies the first two, the next two have only one value, and full.yaml implies or lacks the rest.
+    const exempt = /(^|\.)(include|per_director|ping|smtp|full_command|require_reply|external|send\.hex)$/;
     // The plain keys are stored by one function, so only the others can be forgotten.
     const dropped = [...PATHS].filter(([field, paths]) => {
       const steps = paths.map((path) => path.split('.'));
@@ -73,12 +75,11 @@ describe('a declared key', () => {
       const values = [undefined, parse(field.example), ...(field.parser.choices ?? [7, '7s', '192.0.2.77', 'abcd'])];
       return (
         field.storage === undefined &&
+        !exempt.test(paths[0]) &&
         ![...set, ...mappings].some((mapping) => values.some((value) => changes(mapping, key, value)))
       );
     });
-    // loadTopology applies the first two, the next two have only one value, and full.yaml implies or lacks the rest.
-    const exempt = /(^|\.)(include|per_director|ping|smtp|full_command|require_reply|external|send\.hex)$/;
-    expect(dropped.map(([, [path]]) => path).filter((path) => !exempt.test(path))).toEqual([]);
+    expect(dropped.map(([, [path]]) => path)).toEqual([]);
   });
 });
 

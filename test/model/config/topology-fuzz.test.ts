@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, inject, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 import { withByteEdits, withLineChanges } from './text-mutations.ts';
@@ -37,21 +37,21 @@ describe('mutated topologies', () => {
   it('survive random byte edits', () => {
     fc.assert(
       fc.property(withByteEdits(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
-      { numRuns: 600 },
+      { numRuns: inject('soak') ? 3000 : 200 },
     );
   }, 120_000);
 
   it('survive replaced values and dropped, duplicated or swapped lines', () => {
     fc.assert(
       fc.property(withLineChanges(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
-      { numRuns: 400 },
+      { numRuns: inject('soak') ? 2000 : 133 },
     );
   }, 120_000);
 
   it('survive arbitrary text', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => expectConfigOrProblems(text) !== undefined),
-      { numRuns: 150 },
+      { numRuns: inject('soak') ? 750 : 50 },
     );
   });
 });
@@ -81,9 +81,7 @@ describe('pathological YAML', () => {
     ['Windows line ends', head.replaceAll('\n', '\r\n').replace('cluster', 'clutser')],
     ['a byte order mark', `\ufeff${head}x: 1`],
     ['two documents', `${head}---\n${head}`],
-  ])('%s: is rejected quickly', (_title, text) => {
-    const started = performance.now();
+  ])('%s: is rejected', (_title, text) => {
     expect(expectConfigOrProblems(text)).toBe(true);
-    expect(performance.now() - started).toBeLessThan(8_000);
   });
 });

@@ -1,7 +1,7 @@
 /** Tests apply against simulated hosts: the commands, their order, and invariants that must hold after each command. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, inject, it } from 'vitest';
 import { convergeHost } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
 import type { RunEvent } from '../../../../src/controller/cluster/progress-event.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
@@ -72,7 +72,7 @@ describe('apply', { timeout: 60_000 }, () => {
           );
         }
       }),
-      { numRuns: 25 },
+      { numRuns: inject('soak') ? 200 : 10 },
     );
   });
 

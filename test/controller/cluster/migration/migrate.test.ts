@@ -2,29 +2,17 @@
  * Tests migrating a keepalived pair one director at a time and rolling back, including when lvsctl is killed at any
  * point.
  */
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import {
   buildClusterSnapshot,
   findKeepalivedDirectors,
 } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
+import { skipPollPauses } from '../skip-poll-pauses.ts';
 import { MigrationPair, type Name } from './migration-pair.ts';
 
-// Unit files share their modules. Without a reset, a module that an earlier file has loaded keeps the real hand-over.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
-
-const handOverResult = vi.hoisted(() => vi.fn(() => ({})));
-
-// The hand-over waits on real timers and has its own tests.
-vi.mock(import('../../../../src/controller/cluster/failover/failover.ts'), async (original) => ({
-  ...(await original()),
-  handOver: async ({ move, directors }) => {
-    await directors.get(move.from)?.post('/v1/yield', { instance: move.instances[0] });
-    return { outcome: 'done', seconds: 0, left: 0, lost: 0, ...handOverResult() } as const;
-  },
-}));
+beforeEach(skipPollPauses);
 
 const RECORD = '/usr/local/lib/lvsctl/keepalived';
 const daemons = (pair: MigrationPair): string[] =>
@@ -143,9 +131,12 @@ describe('migrating the MASTER', () => {
     await pair.migrate('lb1');
     await pair.migrate('lb2');
     const holder = pair.owner!;
-    handOverResult.mockReturnValueOnce({ resyncing: true });
+    const successor = pair.cluster.host(holder === 'lb1' ? 'lb2' : 'lb1');
+    const counts = { copied: 5, listed: 5, unknown: 0, size: 10, passes: 1, startedAt: 0, durationMs: 1 };
+    successor.state.resync = [{ director: holder, state: 'running', problem: null, ...counts }];
     expect(await pair.migrate(holder, true)).toBe('failed');
     expect(daemons(pair)).toEqual(['lvs-agent', 'lvs-agent']);
+    successor.state.resync = [];
     expect(await pair.migrate(holder, true)).toBe('done');
   });
 });

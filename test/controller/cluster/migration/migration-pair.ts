@@ -173,7 +173,11 @@ export class MigrationPair {
       const host = this.cluster.host(name);
       if (name === owner) host.addresses.add(VIP);
       else host.addresses.delete(VIP);
-      for (const instance of host.state?.vrrp.instances ?? []) instance.state = name === owner ? 'MASTER' : 'BACKUP';
+      for (const instance of host.state?.vrrp.instances ?? [])
+        Object.assign(instance, {
+          state: name === owner ? 'MASTER' : 'BACKUP',
+          master: owner && `10.77.1.1${owner.at(-1)}`,
+        });
     }
   }
 }

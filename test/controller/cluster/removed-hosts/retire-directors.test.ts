@@ -1,12 +1,12 @@
 /** Tests the stage of an apply that retires a removed director, on simulated hosts. */
 import { readFileSync } from 'node:fs';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SYSTEM_POLL_CLOCK } from '../../../../src/controller/cluster/poll-clock.ts';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { planRemovedHosts } from '../../../../src/controller/cluster/removed-hosts/removed-hosts-plan.ts';
 import { retireRemovedDirectors } from '../../../../src/controller/cluster/removed-hosts/retire-directors.ts';
 import { MANAGED_PATHS } from '../../../../src/controller/host/desired/managed-file.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { SimulatedCluster } from '../simulated-cluster.ts';
+import { skipPollPauses } from '../skip-poll-pauses.ts';
 
 function load(name) {
   const url = new URL(`../../../lab/situations/cluster/${name}.yaml`, import.meta.url);
@@ -50,6 +50,8 @@ async function retire(cluster, { isReachable }) {
 }
 
 describe('a removed director', () => {
+  beforeEach(skipPollPauses);
+
   it('hands over its VIP before its agent stops, and is cleaned up', async () => {
     const { cluster, lb1, lb2 } = await createPair('lb2');
     lb2.onYield = () => {
@@ -64,14 +66,6 @@ describe('a removed director', () => {
 
   it('keeps running if its successor is still copying its connection table at the end of the wait', async () => {
     const { cluster, lb1, lb2 } = await createPair('lb2');
-    let nowMs = 0;
-    const spies = [
-      vi.spyOn(SYSTEM_POLL_CLOCK, 'now').mockImplementation(() => nowMs),
-      vi.spyOn(SYSTEM_POLL_CLOCK, 'pause').mockImplementation(async (ms) => {
-        nowMs += 10 * ms;
-      }),
-    ];
-    for (const spy of spies) onTestFinished(() => spy.mockRestore());
     lb2.onYield = () => {
       setRole(lb1, 'MASTER');
       setRole(lb2, 'BACKUP', '10.77.1.11');

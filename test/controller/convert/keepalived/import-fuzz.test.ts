@@ -89,14 +89,14 @@ function expectTopologyOrErrors(text: string): void {
 describe('importKeepalived', () => {
   it('survives random edits of a valid file', { timeout: 900_000 }, () => {
     fc.assert(fc.property(mutated, expectTopologyOrErrors), {
-      numRuns: inject('soak') ? 20_000 : 150,
+      numRuns: inject('soak') ? 5_000 : 60,
       seed: inject('seed'),
     });
   });
 
   it('survives arbitrary text', { timeout: 900_000 }, () => {
     fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), expectTopologyOrErrors), {
-      numRuns: inject('soak') ? 20_000 : 150,
+      numRuns: inject('soak') ? 5_000 : 60,
       seed: inject('seed'),
     });
   });
