@@ -3,38 +3,19 @@
  * less between machines than absolute times.
  */
 import { RELEASED_COMMITS } from '../compatibility/released.ts';
+import { BENCHMARKS } from './benchmarks.ts';
 import { selectRelease } from './subject.ts';
 
-const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
-  apply: async (args) => (await import('./apply/apply.ts')).benchApply(args),
-  'first-apply': async (args) => (await import('./apply/first-apply.ts')).benchFirstApply(args),
-  churn: async (args) => (await import('./churn/churn.ts')).benchChurn(args),
-  forwarding: async (args) => (await import('./forwarding/forwarding.ts')).benchForwarding(args),
-  verification: async () => (await import('./apply/verification.ts')).benchVerification(),
-  maintain: async () => (await import('./maintain/maintain.ts')).benchMaintain(),
-  fleet: async (args) => (await import('./fleet/fleet.ts')).benchFleet(args),
-  failover: async (args) => (await import('./failover/failover.ts')).benchFailover(args),
-  hypervisor: async (args) => (await import('./failover/hypervisor.ts')).benchHypervisor(args),
-  ipvs: async (args) => (await import('./ipvs/ipvs.ts')).benchIpvs(args),
-  vrrp: async (args) => (await import('./vrrp/vrrp.ts')).benchVrrp(args),
-  size: async (args) => (await import('./size/size.ts')).benchSize(args),
-  resync: async (args) => (await import('./resync/resync.ts')).benchResync(args),
-  'scale-out': async () => (await import('./scale-out/scale-out.ts')).benchScaleOut(),
-  top: async (args) => (await import('./top/top.ts')).benchTop(args),
-  memory: async (args) => (await import('./memory/memory.ts')).benchMemory(args),
-  realserver: async (args) => (await import('./realserver/realserver.ts')).benchRealserver(args),
-  checks: async (args) => (await import('./checks/checks.ts')).benchChecks(args),
-};
+const NAMES = Object.keys(BENCHMARKS);
+const WITH_RELEASE = NAMES.filter((name) => BENCHMARKS[name].takesRelease);
 
-/** The benchmarks that can measure an earlier release instead of this tree. */
-const WITH_RELEASE = ['apply', 'checks', 'first-apply', 'forwarding', 'hypervisor', 'ipvs', 'memory'];
-
-const [name = '', ...args] = process.argv.slice(2);
-const bench = BENCHES[name];
-if (bench === undefined) {
-  console.error(`usage: npm run bench -- NAME, where NAME is one of: ${Object.keys(BENCHES).join(', ')}`);
+const [name = '', ...words] = process.argv.slice(2);
+if (!NAMES.includes(name)) {
+  console.error(`usage: npm run bench -- NAME [--smallest], where NAME is one of: ${NAMES.join(', ')}`);
   process.exit(5);
 }
+const { load, smallest } = BENCHMARKS[name];
+const args = words.flatMap((word) => (word === '--smallest' ? smallest.split(' ') : word));
 if (args.includes('--release')) {
   const [, release = ''] = args.splice(args.indexOf('--release'), 2);
   if (!(WITH_RELEASE.includes(name) && Object.hasOwn(RELEASED_COMMITS, release))) {
@@ -43,4 +24,5 @@ if (args.includes('--release')) {
   }
   await selectRelease(release as keyof typeof RELEASED_COMMITS);
 }
+const bench = await load();
 await bench(args);

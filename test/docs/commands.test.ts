@@ -8,6 +8,7 @@ import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { rootCommand } from '../../src/controller/commands/root-command.ts';
 import { splitWords } from '../../src/controller/inventory/ssh-arguments.ts';
 import { explainKey } from '../../src/model/config/explain-keys.ts';
+import { BENCHMARKS } from '../bench/benchmarks.ts';
 import { listBlocks, PAGES, ROOT, read, readProse } from './pages.ts';
 
 /** A program, and its arguments up to a comment, a pipe, a redirection, or the two spaces before an explanation. */
@@ -54,7 +55,7 @@ async function checkCtl(args: readonly string[], isComplete: boolean) {
 function checkNpmScript([script = '', , first]: readonly string[]) {
   if (!Object.hasOwn(JSON.parse(read('package.json')).scripts, script)) return `unknown script ${script}`;
   if (script !== 'bench' || first === undefined || PLACEHOLDER.test(first)) return null;
-  return read('test/bench/run.ts').replaceAll("'", '').includes(`\n  ${first}: `) ? null : `unknown benchmark ${first}`;
+  return Object.hasOwn(BENCHMARKS, first) ? null : `unknown benchmark ${first}`;
 }
 
 async function findErrors(text: string, isComplete: boolean): Promise<string[]> {

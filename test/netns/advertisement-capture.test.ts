@@ -10,8 +10,8 @@ import { parseCapture } from '../../src/controller/cluster/migration/captured-ad
 import { compareAdvertisements } from '../../src/controller/cluster/migration/compare-advertisements.ts';
 import { importKeepalived } from '../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import type { Address } from '../../src/model/address.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../dist/native', process.arch, 'vrrp-capture');
 const ADDRESS = { lb1: '10.77.1.11', lb2: '10.77.1.12' } as const;

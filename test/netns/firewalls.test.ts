@@ -99,9 +99,11 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
     expect(firewall.filters).toContainEqual(
       expect.objectContaining({ program: 'iptables', base: 'INPUT', drops: true }),
     );
-    expect(findCapture(natTables, { protocol: 'tcp', address: '10.77.1.100', port: 80 })).toMatchObject({
-      isCertain: true,
-    });
+    expect(findCapture(natTables, { protocol: 'tcp', address: '10.77.1.100', port: 80, device: 'eth1' })).toMatchObject(
+      {
+        isCertain: true,
+      },
+    );
     expect(markRules).toMatchObject([{ mark: 7 }]);
   });
 
@@ -113,7 +115,7 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
     } | nft -f -`);
     const printed = await director.sh(firewallFact.script(ALL_RULES), '-c');
     expect(printed.length).toBeLessThan(10_000);
-    const request = { protocol: 'tcp', address: '10.77.1.100', port: 80 };
+    const request = { protocol: 'tcp', address: '10.77.1.100', port: 80, device: 'eth1' };
     expect(findCapture(firewallFact.parse(printed).natTables, request)).toMatchObject({ isCertain: false });
   });
 

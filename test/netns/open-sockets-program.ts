@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { openSocketsFact } from '../../src/controller/host/facts/open-sockets.ts';
-import { printResult, waitUntil } from './kernel/namespace.ts';
+import { waitUntil } from '../wait.ts';
+import { printResult } from './kernel/namespace.ts';
 
 const [address = '', listen = ''] = process.argv.slice(2);
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { encoding: 'utf8' });

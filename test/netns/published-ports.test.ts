@@ -71,7 +71,14 @@ for prefix in 'ip netns exec app' ''; do until $prefix ss -Hltn sport 8080 | gre
       ),
     verify: () => {
       const hosts = createHostReader(new Map([['web1', connection]]));
-      return judgeRealserverRoutes({ director: 'lb1', config, services: config.services, state: agentState(), hosts });
+      return judgeRealserverRoutes({
+        director: 'lb1',
+        config,
+        services: config.services,
+        state: agentState(),
+        areNamed: false,
+        hosts,
+      });
     },
     plan: async () => {
       const replyMarks = replyMarksFact.parse(await host.sh(renderReplyMarkQuery(rip.includes(':') ? 6 : 4), '-c'));

@@ -9,10 +9,10 @@ import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { withRealtimePriority } from '../realtime.ts';
 import { retryBecause } from '../retry.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let capture: PacketCapture;

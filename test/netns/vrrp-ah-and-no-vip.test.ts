@@ -4,10 +4,10 @@
 
 import { describe, expect, it, type TestContext } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { createKeepalivedRouter } from './interop/keepalived.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 interface PairSettings {
   readonly transport: 'unicast' | 'multicast';

@@ -8,11 +8,11 @@ import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import type { GarpConfig } from '../../src/model/config/schema/gratuitous-arp.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, GARP, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { CapturedAnnouncement } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let capture: PacketCapture;

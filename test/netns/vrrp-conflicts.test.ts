@@ -10,11 +10,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Config } from '../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance, instance6 } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { createKeepalivedRouter } from './interop/keepalived.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let capture: PacketCapture;

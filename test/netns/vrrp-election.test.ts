@@ -11,10 +11,10 @@ import type { Config } from '../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { retryBecause } from '../retry.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let capture: PacketCapture;

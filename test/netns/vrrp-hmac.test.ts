@@ -13,11 +13,11 @@ import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { KEY as EXCHANGE_KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
 import { address, configuration, instance, instance6 } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { retryBecause } from '../retry.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { CapturedAdvert } from './vrrp/frames.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
 const INTERVAL = 250;

@@ -4,10 +4,10 @@
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 let capture: PacketCapture;

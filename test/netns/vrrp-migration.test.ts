@@ -13,10 +13,10 @@ import { withRaisedPriority } from '../../src/controller/cluster/migration/raise
 import { importKeepalived } from '../../src/controller/convert/keepalived/import/import-keepalived.ts';
 import { buildMixedConfig } from '../../src/controller/host/desired/keepalived-peer-config.ts';
 import type { Config } from '../../src/model/config/config.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 const CASE = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const ADDRESS = { lb1: '10.77.1.11', lb2: '10.77.1.12' } as const;

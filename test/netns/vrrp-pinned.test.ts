@@ -7,9 +7,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];

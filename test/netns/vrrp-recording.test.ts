@@ -8,9 +8,9 @@ import { readFileSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { findFirstDifference, type Recording, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 let lan: VrrpLan;
 beforeEach(() => {

@@ -3,9 +3,9 @@
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 function buildConfig(keys: string) {
   const loaded = loadTopology(

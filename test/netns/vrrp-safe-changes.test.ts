@@ -5,10 +5,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../wait.ts';
 import { createKeepalivedRouter } from './interop/keepalived.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 const VIP = '10.9.0.100';
 /** The MAC of host f. */

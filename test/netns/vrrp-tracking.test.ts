@@ -11,9 +11,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Config } from '../../src/model/config/config.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { type AgentState, agentState } from '../../src/model/status/agent-state.ts';
+import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
-import { waitUntil } from './vrrp/wait-until.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const VIP = '10.9.0.100';

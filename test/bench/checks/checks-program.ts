@@ -7,6 +7,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitUntil } from '../../wait.ts';
 import {
   getDirectorFiles,
   readTreeUsage,
@@ -14,7 +15,6 @@ import {
   startSupervisor,
   startVrrp,
   stopProcess,
-  waitUntil,
 } from '../director/processes.ts';
 import { TimerLagMonitor } from '../director/timer-lag.ts';
 import { buildStoredConfig, DIP, SUSPECT } from '../director/topology.ts';
@@ -109,7 +109,7 @@ for (const ipCommand of ['link add dummy0 type dummy', 'link set dummy0 up', `ad
   execFileSync('ip', ipCommand.split(' '));
 writeFileSync(join(folder, 'nginx.conf'), NGINX_CONFIG);
 const nginx = startProcess(['nginx', '-c', join(folder, 'nginx.conf'), '-g', 'daemon off;']);
-await waitUntil('nginx to respond', () => countAccepted().then(Number.isFinite, () => false), 30_000);
+await waitUntil('nginx responds', () => countAccepted().then(Number.isFinite, () => false), 30_000, 50);
 const all: CheckRound[] = [];
 for (let number = 0; number < rounds; number++)
   for (const kind of KINDS) for (const peer of PEERS) all.push(await runRound(peer, kind));

@@ -20,7 +20,7 @@ import { findPeaks, levelsOff } from './level.ts';
 const DEFAULTS = { minutes: 30 };
 const USAGE = `npm run bench -- churn [--minutes N]
 Keeps a cluster changing under load, and shows whether the agents' memory, descriptors and disk use level off.
-  --minutes  duration (default ${DEFAULTS.minutes})`;
+  --minutes  duration; 0 runs one round (default ${DEFAULTS.minutes})`;
 const DIRECTORS = ['lb1', 'lb2'] as const;
 const MEASURES = ['memory (MiB)', 'descriptors', 'disk (KiB)'];
 const ROUNDS_PER_FAILOVER = 4;
@@ -107,7 +107,7 @@ async function churn(lab: Lab, minutes: number): Promise<Goal[]> {
   const requests = startRequests(lab, 'http://10.77.1.100/', { freshSource: true, intervalMs: 50, timeoutMs: 5_000 });
   const samples = { lb1: [] as string[][], lb2: [] as string[][] };
   try {
-    for (let round = 1, endMs = Date.now() + minutes * 60_000; Date.now() < endMs; round++) {
+    for (let round = 1, endMs = Date.now() + minutes * 60_000; round === 1 || Date.now() < endMs; round++) {
       await runRound(lab, round);
       for (const director of DIRECTORS)
         samples[director].push((await runScript(lab, director, SAMPLE_SCRIPT)).split('\n'));

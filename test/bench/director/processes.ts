@@ -3,7 +3,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { AGENT_NODE_OPTIONS, VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import { withRealtimePriority } from '../../realtime.ts';
 import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
@@ -125,17 +124,4 @@ function readProcessUsage(pid: number): Usage {
     resident = 0;
   }
   return { cpuMs: (Number(stat[11] ?? 0) + Number(stat[12] ?? 0)) * TICK_MS, memoryMb: resident / 1024 };
-}
-
-/** @throws Error if the condition is not met within `timeoutMs` */
-export async function waitUntil(
-  description: string,
-  condition: () => boolean | Promise<boolean>,
-  timeoutMs: number,
-): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
-  while (!(await condition())) {
-    if (performance.now() > endMs) throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}`);
-    await sleep(50);
-  }
 }

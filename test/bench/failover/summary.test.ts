@@ -13,6 +13,7 @@ const MEASURED: LoadMeasurement = {
   connectionsLost: 0,
   downloads: 10,
   downloadsLost: 0,
+  syncedLost: 0,
 };
 
 function round(change: Partial<Round>, measured: Partial<LoadMeasurement> = {}): Round {

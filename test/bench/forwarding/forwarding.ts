@@ -27,13 +27,13 @@ import { formatNumber, median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
 
 const MAX_RATIO = 1.05;
-/** Long enough for the kernel's rate estimate, from which lvs-agent chooses the size of its sync messages. */
-const WARMUP_MS = 22_000;
-const DEFAULTS = { rounds: 3, rate: 2_000, seconds: 15 };
-const USAGE = `npm run bench -- forwarding [--rounds N] [--rate N] [--seconds N] [--release VERSION]
+/** The warm-up covers the kernel's rate estimate, from which lvs-agent chooses the size of its sync messages. */
+const DEFAULTS = { rounds: 3, rate: 2_000, warmup: 22, seconds: 15 };
+const USAGE = `npm run bench -- forwarding [--rounds N] [--rate N] [--warmup N] [--seconds N] [--release VERSION]
 Compares the CPU time of a director per forwarded connection: lvs-agent, keepalived with sync, and bare IPVS.
   --rounds   rounds of the comparison (default ${DEFAULTS.rounds})
   --rate     new connections per second (default ${DEFAULTS.rate})
+  --warmup   seconds of traffic before each measurement (default ${DEFAULTS.warmup})
   --seconds  duration of each measurement (default ${DEFAULTS.seconds})`;
 
 /** Each function sets up the directors and returns the one with the VIP. */
@@ -74,7 +74,7 @@ async function readCpuMicroseconds({ namespace }: Lab, director: Director): Prom
   return processes.reduce((sum, { pid }) => sum + readCpuMsWithChildren(pid), 0) * 1000;
 }
 
-async function measure(lab: Lab, program: Program, { rate, seconds }: typeof DEFAULTS): Promise<Round> {
+async function measure(lab: Lab, program: Program, { rate, warmup, seconds }: typeof DEFAULTS): Promise<Round> {
   const setting = { mode: 'dr', advertMs: 1000, hasDefaultSync: true } as const;
   const testbed = { lab, setting, topology: join(lab.paths.folder, 'topology.yaml') };
   await writeFile(testbed.topology, renderTopology(setting));
@@ -88,7 +88,7 @@ async function measure(lab: Lab, program: Program, { rate, seconds }: typeof DEF
     return { succeeded, failed, master: cpu[0] ?? 0, backup: cpu[1] ?? 0 };
   };
   try {
-    await sleep(WARMUP_MS);
+    await sleep(warmup * 1000);
     const before = await readCounters();
     await sleep(seconds * 1000);
     const after = await readCounters();

@@ -13,14 +13,8 @@ import type { DesiredService } from '../../../src/agent/ipvs/table/desired-table
 import type { TableReconciler as Reconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { collectWithoutHelpers } from '../../../src/agent/runtime/v8-tuning.ts';
 import { createRuntime } from '../../agent/runtime-fixture.ts';
-import {
-  getDirectorFiles,
-  readTreeUsage,
-  startSupervisor,
-  startVrrp,
-  stopProcess,
-  waitUntil,
-} from '../director/processes.ts';
+import { waitUntil } from '../../wait.ts';
+import { getDirectorFiles, readTreeUsage, startSupervisor, startVrrp, stopProcess } from '../director/processes.ts';
 import { TimerLagMonitor } from '../director/timer-lag.ts';
 import { buildStoredConfig, DIP } from '../director/topology.ts';
 import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
@@ -175,7 +169,7 @@ async function measureAgent(): Promise<AgentResults> {
   write(services);
   const vrrp = startVrrp(folder);
   try {
-    await waitUntil('the VRRP process to listen', () => existsSync(vrrpSocket), 60_000);
+    await waitUntil('the VRRP process listens', () => existsSync(vrrpSocket), 60_000);
     // Without a supervisor, the VRRP process waits 10 s for the first check results before it becomes MASTER.
     await sleep(13_000);
     const quiet = new TimerLagMonitor(vrrpSocket);
@@ -185,7 +179,7 @@ async function measureAgent(): Promise<AgentResults> {
     const supervisor = startSupervisor(folder);
     try {
       const started = performance.now();
-      await waitUntil('the table to be programmed', () => countDestinations() === total, 60_000);
+      await waitUntil('the table is programmed', () => countDestinations() === total, 60_000, 50);
       const startMs = performance.now() - started;
       const lateProgramming = await watch.end();
       // Let V8 optimise the hot code, as it has on a long-running director.
@@ -200,7 +194,7 @@ async function measureAgent(): Promise<AgentResults> {
       const repairing = new TimerLagMonitor(vrrpSocket);
       await ipvs.flush();
       const flushed = performance.now();
-      await waitUntil('the table to be repaired', () => countDestinations() === total, 60_000);
+      await waitUntil('the table is repaired', () => countDestinations() === total, 60_000, 50);
       const repairMs = performance.now() - flushed;
       const lateRepairing = await repairing.end();
       const cpuMsASecond = ((after.cpuMs - before.cpuMs) / elapsedMs) * 1000;

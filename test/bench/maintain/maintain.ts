@@ -11,6 +11,7 @@ import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
 import { startLongLivedConnections, startRequests } from '../../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../../compatibility/released-package.ts';
 import { formatGoal, reportPromise } from '../goal.ts';
+import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber, median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
 
@@ -22,6 +23,11 @@ const SERVICES = [
 ];
 /** When the connections close, after the first progress line. The values hit different phases of the polling. */
 const HOLD_MS = [3_000, 3_200, 3_400, 3_600, 3_800];
+const DEFAULTS = { rounds: HOLD_MS.length, peer: 1 };
+const USAGE = `npm run bench -- maintain [--rounds N] [--peer N]
+Measures how long maintain waits after a realserver's last connection, in DR and NAT.
+  --rounds  rounds in each mode (default ${DEFAULTS.rounds})
+  --peer    0 skips release 0.6.0, which waits for minutes (default ${DEFAULTS.peer})`;
 const GOAL_SECONDS = 5;
 const TIMEOUT_MS = 600_000;
 
@@ -55,9 +61,10 @@ async function measure(lab: Lab, program: string, { service, url }: (typeof SERV
   }
 }
 
-export async function benchMaintain() {
+export async function benchMaintain(args: readonly string[]) {
+  const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   await buildThisTree();
-  const [current, released] = [resolve(ROOT, 'bin/lvsctl'), await buildReleasedLvsctl('0.6.0')];
+  const current = resolve(ROOT, 'bin/lvsctl');
   const paths = getLabPaths('bench');
   try {
     await stopLab(paths);
@@ -66,15 +73,20 @@ export async function benchMaintain() {
     await execa(current, ['apply', TOPOLOGY, '-i', paths.inventory, '--yes'], { stdin: 'ignore', timeout: TIMEOUT_MS });
     for (const service of SERVICES) {
       const rounds = [];
-      for (const holdMs of HOLD_MS) rounds.push(await measure(lab, current, service, holdMs));
-      const before = await measure(lab, released, service, HOLD_MS[0]!);
+      for (let round = 0; round < numbers.rounds; round++)
+        rounds.push(await measure(lab, current, service, HOLD_MS[round % HOLD_MS.length]));
       const times = rounds.map(({ seconds }) => seconds);
       const [typical, longest] = [median(times), Math.max(...times)];
       const failed = rounds.reduce((sum, round) => sum + round.failed, 0);
       console.log(
-        `${service.mode}: median ${formatNumber(typical)} s, longest ${formatNumber(longest)} s, ${failed} failed requests; ` +
-          `release 0.6.0: ${formatNumber(before.seconds)} s, ${formatNumber(before.seconds / typical)} times as long`,
+        `${service.mode}: median ${formatNumber(typical)} s, longest ${formatNumber(longest)} s, ${failed} failed requests`,
       );
+      if (numbers.peer > 0) {
+        const before = await measure(lab, await buildReleasedLvsctl('0.6.0'), service, HOLD_MS[0]);
+        console.log(
+          `release 0.6.0: ${formatNumber(before.seconds)} s, ${formatNumber(before.seconds / typical)} times as long`,
+        );
+      }
       console.log(formatGoal({ text: `at most ${GOAL_SECONDS} s`, met: longest <= GOAL_SECONDS }));
       reportPromise('no request fails', failed === 0);
     }

@@ -12,14 +12,15 @@ import { buildThisTree } from '../subject.ts';
 import { BALANCERS, type Balancer } from './balancers.ts';
 import { FAULTS, type Fault, listPools, type Pool, readProbeTimes, runShell, startRealservers } from './pools.ts';
 
-const DEFAULTS = { phases: 5, rate: 20, skip: 0, programs: BALANCERS.length };
-const USAGE = `npm run bench -- realserver [--phases N] [--rate N] [--skip N] [--programs N] [--json]
+const DEFAULTS = { phases: 5, rate: 20, patience: 30, skip: 0, programs: BALANCERS.length };
+const USAGE = `npm run bench -- realserver [--phases N] [--rate N] [--patience N] [--skip N] [--programs N] [--json]
 Kills, freezes and disconnects one of three realservers, and counts the requests that fail or wait.
   --phases    how many faults of each kind are spread over the check interval, at most 20 (default ${DEFAULTS.phases})
   --rate      new connections per second to each pool (default ${DEFAULTS.rate})
+  --patience  seconds for which a client waits for its response (default ${DEFAULTS.patience})
   --skip      leaves out the first N programs
   --programs  runs only N of: ${BALANCERS.map(({ name }) => name).join(', ')}`;
-const LOAD = { timeoutMs: 30_000, delayedAfterMs: 500, freshSource: true };
+const LOAD = { delayedAfterMs: 500, freshSource: true };
 const MAX_WAIT_MS = 3_500;
 
 interface Result {
@@ -55,10 +56,12 @@ async function startFaults(lab: Lab, pools: readonly Pool[], { intervalMs }: Bal
   );
 }
 
-async function measure(lab: Lab, pools: readonly Pool[], balancer: Balancer, rate: number): Promise<Result[]> {
+async function measure(lab: Lab, pools: readonly Pool[], balancer: Balancer, { rate, patience }): Promise<Result[]> {
   await balancer.start(lab, pools);
   await waitForProbes(lab, pools, Date.now(), 2 * balancer.intervalMs + 30_000);
-  const loads = pools.map(({ vip }) => startRequests(lab, `http://${vip}/`, { ...LOAD, intervalMs: 1000 / rate }));
+  const loads = pools.map(({ vip }) =>
+    startRequests(lab, `http://${vip}/`, { ...LOAD, timeoutMs: patience * 1000, intervalMs: 1000 / rate }),
+  );
   const isWarm = ({ servers }: { servers: Record<string, { count: number }> }) =>
     Object.values(servers).filter(({ count }) => count >= 2 * rate).length === 3;
   let faultsMs: number[];
@@ -134,7 +137,7 @@ export async function benchRealserver(args: readonly string[]): Promise<void> {
     await runScript(lab, 'lb1', 'systemctl stop nginx');
     await startRealservers(lab, pools);
     for (const balancer of BALANCERS.slice(numbers.skip, numbers.skip + numbers.programs)) {
-      const own = await measure(lab, pools, balancer, numbers.rate);
+      const own = await measure(lab, pools, balancer, numbers);
       results.push(...own);
       if (!json) console.log(own.map(formatResult).join('\n'));
     }

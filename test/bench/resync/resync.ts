@@ -12,7 +12,6 @@ import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { openLab } from '../../../vm-lab/open-running-lab.ts';
 import { findVipOwners, situationPath } from '../../lab/cluster-commands.ts';
-import { eventually } from '../../lab/eventually.ts';
 import { LARGE_DIRECTORS } from '../../lab/large-site/services.ts';
 import {
   countActive,
@@ -23,6 +22,7 @@ import {
   waitUntilReady,
 } from '../../lab/resync/steps.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
+import { eventually } from '../../wait.ts';
 import { formatGoal, reportPromise } from '../goal.ts';
 import { formatNumber } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';

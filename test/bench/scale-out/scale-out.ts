@@ -16,6 +16,7 @@ import { lvsctl, topologyPath } from '../../lab/cluster-commands.ts';
 import { withEdited } from '../../lab/layout-commands.ts';
 import { DIRECTORS, openConnections, URL, VIP, waitForNextHops, withoutWeb1 } from '../../lab/scale-out/steps.ts';
 import { formatGoal, reportPromise } from '../goal.ts';
+import { parseOptionsOrExit } from '../options.ts';
 import { buildThisTree } from '../subject.ts';
 
 const [IDLE, DOWNLOADS] = [300, 10];
@@ -27,6 +28,10 @@ const SYNC_DELAY_MS = 3_000;
 const WEIGHTS = { 21: 1, 22: 2, 23: 1 };
 
 const CHANGES = { none: 'no change', drain: 'web3 drained', add: 'web1 added' };
+const DEFAULTS = { changes: 3 };
+const USAGE = `npm run bench -- scale-out [--changes N]
+Counts the connections that a crash and a join of a director lose, beside plain mh.
+  --changes  runs only the first N of: ${Object.values(CHANGES).join(', ')} (default ${DEFAULTS.changes})`;
 
 async function runLvsctl(lab, ...args) {
   const { exitCode, stdout, stderr } = await lvsctl(lab, args);
@@ -124,7 +129,9 @@ async function measure(lab, site, change) {
   return { lost: lostInCrash + lostInJoin + failed, gapMs };
 }
 
-export async function benchScaleOut() {
+export async function benchScaleOut(args: readonly string[]) {
+  const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
+  const changes = Object.keys(CHANGES).slice(0, Math.max(1, numbers.changes));
   await buildThisTree();
   const paths = getLabPaths('bench');
   await stopLab(paths);
@@ -133,9 +140,9 @@ export async function benchScaleOut() {
     const lab = await openLab('bench');
     await runLvsctl(lab, 'apply', topologyPath('bgp'), '--yes');
     const results = [];
-    for (const change of Object.keys(CHANGES)) results.push(await measure(lab, createManagedSite(lab), change));
+    for (const change of changes) results.push(await measure(lab, createManagedSite(lab), change));
     const plain = await createPlainSite(lab);
-    for (const change of Object.keys(CHANGES)) await measure(lab, plain, change);
+    for (const change of changes) await measure(lab, plain, change);
     const isGapShort = results.every(({ gapMs }) => gapMs <= BFD_DETECTION_MS + 100);
     reportPromise(
       'no connection is lost',

@@ -7,21 +7,20 @@ import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { FIRST_PORT, renderLargeTopology, VIP } from '../../lab/large-site/services.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
 
-const IDLE_SECONDS = 60;
 const SEND = '/opt/lvs-agent/current/stdio /run/lvs-agent/control.sock';
 
 /** Returns the peak memory of the supervisor in MB, and its idle CPU in % of a core, with its child processes. */
-export async function measureSupervisor(lab: Lab, director: 'lb1' | 'lb2') {
+export async function measureSupervisor(lab: Lab, director: 'lb1' | 'lb2', idleSeconds: number) {
   const printed = await runScript(
     lab,
     director,
     `pid=$(systemctl show -p MainPID --value lvs-agent)
 ticks() { awk '{ print $14 + $15 + $16 + $17 }' /proc/$pid/stat; }
-before=$(ticks); sleep ${IDLE_SECONDS}
+before=$(ticks); sleep ${idleSeconds}
 echo $(($(ticks) - before)) $(awk '/^VmHWM/ { print $2 }' /proc/$pid/status)`,
   );
   const [ticks = Number.NaN, peakKib = Number.NaN] = printed.split(' ').map(Number);
-  return { cpuPercent: ticks / IDLE_SECONDS, peakMb: (peakKib * 1024) / 1e6 };
+  return { cpuPercent: ticks / idleSeconds, peakMb: (peakKib * 1024) / 1e6 };
 }
 
 /** Runs `trigger` on lb2, and returns the seconds until the first service has this scheduler in the kernel. */

@@ -18,14 +18,20 @@ import { buildThisTree } from '../subject.ts';
 import { measureSupervisor, timeAgentChanges, timeKeepalivedReloads } from './director.ts';
 
 const FIRST_STEP = 100;
-/** Each round changes the scheduler of one service. The last round restores it. */
-const ROUNDS = ['rr', 'lc', 'wrr'];
 /** The time until the kernel has a change varies more, and its rounds are short. */
-const KERNEL_ROUNDS = [...ROUNDS, ...ROUNDS, ...ROUNDS];
-const DEFAULTS = { services: 2300 };
-const USAGE = `npm run bench -- size [--services N] [--json]
+const KERNEL_ROUNDS_PER_ROUND = 3;
+const DEFAULTS = { services: 2300, rounds: 3, seconds: 60, offline: 1000 };
+const USAGE = `npm run bench -- size [--services N] [--rounds N] [--seconds N] [--offline N] [--json]
 Applies ${FIRST_STEP} and then N services of ${RIPS.length} realservers in the lab, and changes one line.
-  --services  from ${FIRST_STEP} to 5000 (default ${DEFAULTS.services})`;
+  --services  from 1 to 5000 (default ${DEFAULTS.services})
+  --rounds    the number of changes at each size (default ${DEFAULTS.rounds})
+  --seconds   how long the idle supervisor is measured (default ${DEFAULTS.seconds})
+  --offline   validate and export get this many services, and ten times as many (default ${DEFAULTS.offline})`;
+
+/** Each round gives one service another scheduler. The list starts with the one before the first round, and ends with wrr. */
+function listSchedulers(rounds: number): string[] {
+  return Array.from({ length: rounds + 1 }, (_, index) => ['wrr', 'lc', 'rr'][(rounds - index) % 3]);
+}
 
 /** Makes Node print its run time and its peak memory when it exits. */
 const PRINT_COST = {
@@ -42,19 +48,23 @@ function writeTopology(folder: string, text: string): string {
   return file;
 }
 
-/** Compares the time and the peak memory of the commands that need no cluster, at 1,000 and 10,000 services. */
-async function measureOfflineCommands(folder: string): Promise<Goal[]> {
+/** Compares the time and the peak memory of the commands that need no cluster, at two sizes. */
+async function measureOfflineCommands(folder: string, smaller: number): Promise<Goal[]> {
   const goals = [];
   for (const args of [['validate'], ['export', 'keepalived', '--director', 'lb1']]) {
     const costs = [];
-    for (const services of [1_000, 10_000]) {
+    for (const services of [smaller, 10 * smaller]) {
       const file = writeTopology(folder, renderLargeTopology(services));
       const { stderr } = await execa(LVSCTL, [...args, '-t', file], { stdout: 'ignore', env: PRINT_COST });
       costs.push((stderr.split('\n').at(-1) ?? '').split(' ').map(Number));
     }
     for (const [index, what] of ['time', 'memory'].entries())
       goals.push(
-        atMost(`${args[0]}, ${what} of 10,000 services relative to 1,000`, costs[1]![index]! / costs[0]![index]!, 12),
+        atMost(
+          `${args[0]}, ${what} of ${10 * smaller} services relative to ${smaller}`,
+          costs[1]![index]! / costs[0]![index]!,
+          12,
+        ),
       );
   }
   return goals;
@@ -68,27 +78,39 @@ async function timeApply(lab: Lab, file: string): Promise<number> {
 }
 
 /** Applies a topology, and returns the median time of a change of one scheduler. */
-async function timeChange(lab: Lab, folder: string, name: string, render: (scheduler: string) => string) {
-  const first = await timeApply(lab, writeTopology(folder, render('wrr')));
+async function timeChange(
+  lab: Lab,
+  folder: string,
+  rounds: number,
+  name: string,
+  render: (scheduler: string) => string,
+) {
+  const [initial, ...changes] = listSchedulers(rounds);
+  const first = await timeApply(lab, writeTopology(folder, render(initial)));
   const seconds = [];
-  for (const scheduler of ROUNDS) seconds.push(await timeApply(lab, writeTopology(folder, render(scheduler))));
+  for (const scheduler of changes) seconds.push(await timeApply(lab, writeTopology(folder, render(scheduler))));
   console.error(`${name}: first apply ${first.toFixed(0)} s, one-line change ${median(seconds).toFixed(1)} s`);
   return median(seconds);
 }
 
-async function measureCluster(lab: Lab, folder: string, services: number): Promise<Goal[]> {
+async function measureCluster(
+  lab: Lab,
+  folder: string,
+  { services, rounds, seconds }: typeof DEFAULTS,
+): Promise<Goal[]> {
   const example = readWithDefaultTiming('dr');
-  const small = await timeChange(lab, folder, 'dr.yaml', (scheduler) => example.replace('wrr', scheduler));
+  const small = await timeChange(lab, folder, rounds, 'dr.yaml', (scheduler) => example.replace('wrr', scheduler));
   await startRealservers(lab, services);
   const timeSize = (count: number) =>
-    timeChange(lab, folder, `${count * RIPS.length} destinations`, (scheduler) =>
+    timeChange(lab, folder, rounds, `${count * RIPS.length} destinations`, (scheduler) =>
       renderLargeTopology(count, scheduler),
     );
-  await timeSize(FIRST_STEP);
+  if (services > FIRST_STEP) await timeSize(FIRST_STEP);
   const large = await timeSize(services);
-  const { cpuPercent, peakMb } = await measureSupervisor(lab, 'lb1');
-  const ours = await timeAgentChanges(lab, services, KERNEL_ROUNDS);
-  const peer = await timeKeepalivedReloads(lab, join(folder, 'topology.yaml'), KERNEL_ROUNDS);
+  const { cpuPercent, peakMb } = await measureSupervisor(lab, 'lb1', seconds);
+  const [, ...schedulers] = listSchedulers(KERNEL_ROUNDS_PER_ROUND * rounds);
+  const ours = await timeAgentChanges(lab, services, schedulers);
+  const peer = await timeKeepalivedReloads(lab, join(folder, 'topology.yaml'), schedulers);
   console.error(`change in the kernel, agent: ${ours.join(', ')} s`);
   console.error(`change in the kernel, keepalived: ${peer.seconds.join(', ')} s, with ${peer.peakMb.toFixed(0)} MB`);
   return [
@@ -101,17 +123,17 @@ async function measureCluster(lab: Lab, folder: string, services: number): Promi
 
 export async function benchSize(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  if (numbers.services < FIRST_STEP || numbers.services > 5000) {
+  if (Math.min(...Object.values(numbers)) < 1 || numbers.services > 5000) {
     console.error(USAGE);
     process.exit(5);
   }
   await buildThisTree();
   const [folder, paths] = [mkdtempSync(join(tmpdir(), 'lvsctl-bench-')), getLabPaths('bench')];
   try {
-    const offline = await measureOfflineCommands(folder);
+    const offline = await measureOfflineCommands(folder, numbers.offline);
     await stopLab(paths);
     await startLab(paths, LARGE_DIRECTORS);
-    const goals = [...(await measureCluster(await openLab('bench'), folder, numbers.services)), ...offline];
+    const goals = [...(await measureCluster(await openLab('bench'), folder, numbers)), ...offline];
     console.log(json ? JSON.stringify({ numbers, goals }) : goals.map(formatGoal).join('\n'));
   } finally {
     await stopLab(paths);

@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readTreeUsage, stopProcess, waitUntil } from '../director/processes.ts';
+import { waitUntil } from '../../wait.ts';
+import { readTreeUsage, stopProcess } from '../director/processes.ts';
 import { renderTopology } from '../director/topology.ts';
 import { formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
@@ -49,7 +50,7 @@ export async function benchTop(args: readonly string[]): Promise<void> {
     const top = startTop(folder);
     try {
       await waitUntil(
-        'lvsctl top to show the table and its panels',
+        'lvsctl top shows the table and its panels',
         () => FIRST_SCREEN.every((text) => top.getOutput().includes(text)),
         90_000,
       );
@@ -65,7 +66,7 @@ export async function benchTop(args: readonly string[]): Promise<void> {
       );
     } finally {
       top.child.stdin?.write('q');
-      await waitUntil('lvsctl top to exit', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
+      await waitUntil('lvsctl top exits', () => top.child.exitCode !== null, 5_000).catch(() => undefined);
       await stopProcess(top.child);
     }
   } finally {

@@ -2,7 +2,8 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Host, LargePair, VIP } from '../../netns/vrrp/large-pair.ts';
-import { readTreeUsage, waitUntil } from '../director/processes.ts';
+import { waitUntil } from '../../wait.ts';
+import { readTreeUsage } from '../director/processes.ts';
 
 /** Covers the start of the BACKUP and the repeated announcements of the MASTER. */
 const SETTLE_MS = 12_000;
@@ -11,7 +12,7 @@ const TIMEOUT_MS = 30_000;
 export async function measurePair(pair: LargePair, program: 'lvsctl' | 'keepalived', count: number, seconds: number) {
   const start = (host: Host) => (program === 'lvsctl' ? pair.startOurs(host) : pair.startKeepalived(host));
   start('a');
-  await waitUntil(`${program} to hold ${count} VIPs`, () => pair.countVips('a') === count, TIMEOUT_MS);
+  await waitUntil(`${program} holds ${count} VIPs`, () => pair.countVips('a') === count, TIMEOUT_MS, 50);
   start('b');
   await sleep(SETTLE_MS);
   const [a, b] = [pair.listProcessIds('a'), pair.listProcessIds('b')];
@@ -50,7 +51,7 @@ async function measureTakeover(pair: LargePair, masterPids: readonly number[], c
   await waitForAdvertisements(pair.listProcessIds('b')[0] ?? 0, count);
   const crashMs = performance.now();
   LargePair.crash(masterPids);
-  await waitUntil('the takeover', () => held.size === count, TIMEOUT_MS);
+  await waitUntil('the BACKUP has all VIPs', () => held.size === count, TIMEOUT_MS);
   return lastMs - crashMs;
 }
 

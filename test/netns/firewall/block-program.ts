@@ -20,7 +20,8 @@ import { parseClientNetwork } from '../../../src/model/config/client-network.ts'
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
 import { createRuntime } from '../../agent/runtime-fixture.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
-import { printResult, waitUntil } from '../kernel/namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { printResult } from '../kernel/namespace.ts';
 
 const TOPOLOGY = `cluster: test
 directors:

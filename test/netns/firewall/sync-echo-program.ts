@@ -8,7 +8,8 @@ import { once } from 'node:events';
 import { ListedRules } from '../../../src/agent/kernel/listed-rules.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
-import { printResult, waitUntil } from '../kernel/namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { printResult } from '../kernel/namespace.ts';
 
 const [group = '', peerText] = process.argv.slice(2);
 const isIpv6 = group.includes(':');

@@ -1,6 +1,6 @@
 /** Assertions on a router pair. The asynchronous ones wait for their condition. */
 import { expect } from 'vitest';
-import { waitUntil } from '../vrrp/wait-until.ts';
+import { waitUntil } from '../../wait.ts';
 import type { PairMember, RouterPair } from './router-pair.ts';
 
 /** Checks that every captured advertisement came from one of the two routers and matches its configuration. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { waitUntil } from '../vrrp/wait-until.ts';
+import { waitUntil } from '../../wait.ts';
 import { getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
 /** FRR requires a macvlan with the virtual MAC and the VIPs. It turns the carrier off while it is not MASTER. */

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { waitUntil } from '../vrrp/wait-until.ts';
+import { waitUntil } from '../../wait.ts';
 import { getAdvertSource, getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
 export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {

@@ -1,7 +1,7 @@
 import type { Config } from '../../../src/model/config/config.ts';
 import { address, configuration, instance, vip } from '../../agent/vrrp/protocol/config-fixtures.ts';
+import { waitUntil } from '../../wait.ts';
 import { VrrpAgent } from '../vrrp/agent.ts';
-import { waitUntil } from '../vrrp/wait-until.ts';
 import { getAdvertSource, getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
 export const createLvsRouter: RouterFactory = (lan, host, conf) => {

@@ -4,7 +4,7 @@
  * new release is noticed.
  */
 import { expect } from 'vitest';
-import { waitUntil } from '../vrrp/wait-until.ts';
+import { waitUntil } from '../../wait.ts';
 import { expectAdverts, expectAnnounced, expectHeldVips, expectSilent } from './assertions.ts';
 import type { InteropCase } from './matrix.ts';
 import {

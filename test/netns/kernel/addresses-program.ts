@@ -12,7 +12,8 @@ import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts'
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { decodeLocalRoute, encodeLocalRouteDump, RTM_GETROUTE } from '../../../src/agent/wire/rtnetlink-route.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { ip, printResult, waitUntil } from './namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { ip, printResult } from './namespace.ts';
 
 const result: Record<string, unknown> = {};
 const rawio = loadRawio();

@@ -2,7 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
-import { ip, printResult, waitUntil } from './namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { ip, printResult } from './namespace.ts';
 
 const COUNT = 8000;
 const addresses = openAddresses(loadRawio());

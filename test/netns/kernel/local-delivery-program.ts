@@ -9,7 +9,8 @@ import { createMacResolver } from '../../../src/agent/kernel/neighbours.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { ip, printResult, waitUntil } from './namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { ip, printResult } from './namespace.ts';
 
 const other = spawn('unshare', ['--net', 'sh', '-c', 'echo ready; exec sleep 60']);
 await once(other.stdout, 'data');

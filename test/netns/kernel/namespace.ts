@@ -1,7 +1,6 @@
 /** Runs test programs in temporary network namespaces, and provides helpers for those programs. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 
 /**
@@ -30,18 +29,6 @@ export async function runInNamespace(program: string, timeoutMs = 30_000): Promi
 /** Runs `ip` with space-separated arguments. */
 export function ip(args: string): void {
   execFileSync('ip', args.split(' '));
-}
-
-/**
- * Polls until the condition is true.
- * @throws Error after `withinMs`
- */
-export async function waitUntil(description: string, isTrue: () => boolean, withinMs = 10_000): Promise<void> {
-  const endMs = performance.now() + withinMs;
-  while (!isTrue()) {
-    if (performance.now() > endMs) throw new Error(`timed out after ${withinMs} ms waiting until ${description}`);
-    await sleep(5);
-  }
 }
 
 export function printResult(result: unknown): void {

@@ -10,7 +10,8 @@ import { ListedRules } from '../../../src/agent/kernel/listed-rules.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
-import { ip, printResult, waitUntil } from './namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { ip, printResult } from './namespace.ts';
 
 const { config } = storedConfig(`cluster: shop
 directors:

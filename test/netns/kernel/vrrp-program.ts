@@ -12,7 +12,8 @@ import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openAddresses } from '../../../src/agent/kernel/rtnetlink-addresses.ts';
 import type { VrrpPacket, VrrpSocketOptions } from '../../../src/agent/kernel/vrrp-socket.ts';
 import type { Address } from '../../../src/model/address.ts';
-import { ip, printResult, waitUntil } from './namespace.ts';
+import { waitUntil } from '../../wait.ts';
+import { ip, printResult } from './namespace.ts';
 
 const address = (text: string): Address => text as Address;
 const isPeer = process.argv[2] === 'peer';

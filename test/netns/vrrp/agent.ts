@@ -8,8 +8,8 @@ import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/p
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { withRealtimePriority } from '../../realtime.ts';
+import { waitUntil } from '../../wait.ts';
 import type { VrrpLan } from './lan.ts';
-import { waitUntil } from './wait-until.ts';
 
 const PROCESS = resolve(import.meta.dirname, '../../../dist/vrrp.mjs');
 const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 'twin');

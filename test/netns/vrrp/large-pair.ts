@@ -1,6 +1,7 @@
 /** Two directors with hundreds of VRRP instances, in network namespaces that four links connect. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { VrrpClient } from '../../../src/agent/failover/vrrp-client.ts';
@@ -69,9 +70,9 @@ export class LargePair {
     this.#startLogged(host, [process.execPath, ...VRRP_NODE_OPTIONS, PROGRAM, ...args]);
     const ignore = () => undefined;
     const client: VrrpClient = new VrrpClient({
-      path: this.path(host, 'sock'),
+      connectVrrp: () => createConnection(this.path(host, 'sock')),
       clock: systemClock,
-      getInitialMessages: () => [{ type: 'ready' }],
+      onConnect: () => client.send({ type: 'ready' }),
       onRelay: ({ instance }) => client.send({ type: 'relay-ready', instance }),
       onTransition: ignore,
       onFirstReport: ignore,

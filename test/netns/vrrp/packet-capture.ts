@@ -1,7 +1,7 @@
 /** Captures packets on one interface with tcpdump, as evidence that does not depend on any daemon's log. */
 import type { ChildProcess } from 'node:child_process';
+import { waitUntil } from '../../wait.ts';
 import { type CapturedAdvert, type CapturedAnnouncement, parseAdvert, parseAnnouncement } from './frames.ts';
-import { waitUntil } from './wait-until.ts';
 
 /** pcap-savefile(5): one file header, then a header before each frame. */
 const FILE_HEADER = 24;
