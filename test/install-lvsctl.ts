@@ -1,7 +1,9 @@
 /** Installs the committed state of this repository with the commands in the README and the manual. */
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
+import { unpackFromSuite } from './unpack-packages.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const TIMEOUT_MS = 900_000;
@@ -23,14 +25,30 @@ function findCommand(page: string, start: string) {
   return line.replace(/ +#.*/, '');
 }
 
+/** Puts an npm release, and the pinned Node.js that the newest npm needs, where `nobody` can run them. */
+async function installNpm(version: number, home: string) {
+  await execa('npm', ['install', '--global', '--prefix', join(home, 'npm'), `npm@${version}`], { timeout: TIMEOUT_MS });
+  if (version >= 12) await cp(process.execPath, join(home, 'npm/bin/node'));
+  return join(home, 'npm/bin');
+}
+
+/** Returns the include path for the C headers of Debian 13. They are newer than the glibc of the lab's machines. */
+async function copyNewerHeaders(home: string) {
+  await cp(join(await unpackFromSuite('trixie', 'libc6-dev'), 'usr/include'), join(home, 'include'), {
+    recursive: true,
+  });
+  return [join(home, 'include'), ...globSync(join(home, 'include/*-linux-gnu'))].join(':');
+}
+
 /** Returns the path of the installed program. The clone is deleted, so that the installation cannot depend on it. */
-export async function installLvsctl(source: 'tarball' | 'git', home: string) {
+export async function installLvsctl(source: 'tarball' | 'git', npmVersion: number, home: string) {
   await execa('git', ['clone', '--quiet', '--depth=1', `file://${ROOT}`, join(home, 'lvsctl')]);
   // `sh -e` ignores a failure before `&&`, but not that of a subshell.
   const install =
     source === 'git'
       ? findCommand('docs/installation.md', 'npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
       : `(cd lvsctl; ${findCommand('README.md', 'npm pack')})`;
+  const linkManual = npmVersion >= 12 ? findCommand('docs/installation.md', 'mkdir -p ~/.local/share/man') : ':';
   const { stdout: registry } = await execa('npm', ['config', 'get', 'registry'], { cwd: home });
   const kept = Object.entries(process.env).filter(([name]) =>
     /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name),
@@ -38,10 +56,15 @@ export async function installLvsctl(source: 'tarball' | 'git', home: string) {
   const env = {
     ...Object.fromEntries(kept),
     HOME: home,
-    PATH: SYSTEM_PATH,
+    PATH: `${await installNpm(npmVersion, home)}:${SYSTEM_PATH}`,
+    C_INCLUDE_PATH: await copyNewerHeaders(home),
     npm_config_registry: registry,
   };
   const options = { env, extendEnv: false, all: true, timeout: TIMEOUT_MS };
-  const { all } = await execa('unshare', ['--mount', 'sh', '-ec', AS_NOBODY, `${install}; rm -rf lvsctl`], options);
+  const { all } = await execa(
+    'unshare',
+    ['--mount', 'sh', '-ec', AS_NOBODY, `${install}; ${linkManual}; rm -rf lvsctl`],
+    options,
+  );
   return { program: join(home, '.local/bin/lvsctl'), output: all };
 }
