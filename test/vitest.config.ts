@@ -1,8 +1,8 @@
 import { defineConfig } from 'vitest/config';
 import { SEARCH_PATH } from '../vm-lab/host-packages.ts';
-import { LabOrder } from './lab/lab-order.ts';
+import { FileOrder } from './file-order.ts';
 import { findUnmetNeeds } from './needs.ts';
-import { SOAK_ONLY } from './soak-only.ts';
+import { SOAK_ONLY, STORY } from './soak.ts';
 import { SummaryReporter } from './summary-reporter.ts';
 
 const isSoak = process.env['LVSCTL_TEST_SOAK'] === '1';
@@ -15,7 +15,7 @@ function listExcluded(kind: keyof typeof SOAK_ONLY): string[] {
 }
 
 /** vitest's default of one second is too short on a busy machine. */
-const LONG_POLL = { poll: { timeout: 10_000 } };
+const LONG_POLL = { poll: { timeout: 20_000, interval: 20 } };
 
 /**
  * `unit` is pure and fast. `scenarios` runs whole programs on this machine (sshd on loopback, the built bundle). `netns` needs
@@ -27,9 +27,11 @@ const projects = {
     include: ['test/**/*.test.{ts,tsx}'],
     exclude: ['test/{netns,lab,scenarios}/**'],
     // in the soak, a property test has a hundred times as many cases
-    testTimeout: isSoak ? 600_000 : 30_000,
+    testTimeout: isSoak ? 600_000 : 120_000,
     // files share a process, because loading the same modules again took most of the time
     isolate: false,
+    // the tests create many short-lived objects
+    execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=64'],
     // by default, vitest leaves one processor free
     maxWorkers: '100%',
     expect: LONG_POLL,
@@ -37,24 +39,22 @@ const projects = {
   netns: {
     include: ['test/netns/**/*.test.ts'],
     exclude: listExcluded('netns'),
-    globalSetup: ['test/netns/build-setup.ts'],
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     // these files mostly wait for timers, each in its own namespaces, and they measure with kernel timestamps
-    maxWorkers: 4,
+    maxWorkers: 6,
   },
   scenarios: {
     include: ['test/scenarios/**/*.test.ts'],
     exclude: listExcluded('scenarios'),
     // about half of these programs are waiting at any time
-    maxWorkers: 3,
+    maxWorkers: 4,
     testTimeout: 120_000,
     hookTimeout: 120_000,
     expect: LONG_POLL,
   },
   lab: {
-    include: ['test/lab/**/*.test.ts'],
-    exclude: listExcluded('lab'),
+    include: [`test/lab/${hasNamedFiles ? '*' : STORY}.test.ts`],
     globalSetup: ['test/lab/lab-setup.ts'],
     testTimeout: 300_000,
     hookTimeout: 300_000,
@@ -76,11 +76,18 @@ export default defineConfig({
   root: new URL('..', import.meta.url).pathname,
   test: {
     reporters: [hasNamedFiles ? 'verbose' : 'default', new SummaryReporter(unmet)],
-    sequence: { sequencer: LabOrder },
+    sequence: { sequencer: FileOrder },
     // concurrent tests (the interoperation matrix) wait for timers, so there may be more of them than processors
     maxConcurrency: 8,
     projects: Object.entries(projects).map(([name, test]) => ({
-      test: { name, setupFiles: ['test/setup.ts'], provide, tags, env: { PATH: SEARCH_PATH }, ...test },
+      test: {
+        name,
+        setupFiles: ['test/setup.ts'],
+        provide,
+        tags,
+        env: { PATH: SEARCH_PATH },
+        ...test,
+      },
     })),
   },
 });

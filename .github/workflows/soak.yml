@@ -10,18 +10,11 @@ permissions:
 
 jobs:
   soak:
-    # GitHub ends a job after six hours, so the soak is divided.
     strategy:
       fail-fast: false
       matrix:
-        steps:
-          - unit
-          - scenarios netns
-          - lab --shard=1/4
-          - lab --shard=2/4
-          - lab --shard=3/4
-          - lab --shard=4/4
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     uses: ./.github/workflows/on-debian.yml
     with:
-      arguments: --soak packages build ${{ matrix.steps }}
-      minutes: 355
+      arguments: --soak --shard=${{ matrix.shard }}/8
+      minutes: 150

@@ -3,8 +3,8 @@ import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { sh } from '../lab/cluster-commands.ts';
-import { eventually } from '../lab/eventually.ts';
 import { DIRECTORS, openConnections, URL, waitForNextHops, waitForSync } from '../lab/scale-out/steps.ts';
+import { eventually } from '../wait.ts';
 import {
   check,
   LAB,

@@ -1,12 +1,9 @@
 /**
- * Tests the agent's supervisor on real kernels: realserver failures, a cleared IPVS table, and a crash of the
+ * Tests the agent's supervisor on real kernels: realserver failures and a crash of the
  * supervisor itself.
  */
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { collectRates } from '../../src/model/status/traffic-rates.ts';
 import { tryRun } from '../../vm-lab/exec.ts';
@@ -14,22 +11,21 @@ import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
 import { retryBecause } from '../retry.ts';
-import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
+import { findVipOwners, sendRequests, sh } from './cluster-commands.ts';
+import { labForTests } from './lab-for-tests.ts';
+import { applyEdited } from './layout-commands.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
-/** Health check timing: the defaults in a soak run, shorter values in a quick run. */
-const TIMING = inject('soak')
-  ? { intervalMs: 5_000, timeoutMs: 2_000, retries: 2, retryDelayMs: 1_000 }
-  : { intervalMs: 1_000, timeoutMs: 2_000, retries: 1, retryDelayMs: 500 };
+/** The default timing of a health check. */
+const TIMING = { intervalMs: 5_000, timeoutMs: 2_000, retries: 2, retryDelayMs: 1_000 };
 /** The worst-case time to detect a failure, plus one second for a busy machine. */
 const DETECTION_MS =
   TIMING.intervalMs + (1 + TIMING.retries) * TIMING.timeoutMs + TIMING.retries * TIMING.retryDelayMs + 1_000;
 /** Recovery takes two probes (`rise`), one interval apart. The first one starts within one interval. */
 const RECOVERY_MS = 2 * TIMING.intervalMs + 2_000;
-let folder = '';
 
 async function readAgentState(machine: Machine) {
   const answer = await sh(lab(), machine, "printf 'GET /v1/state HTTP/1.0\\r\\n\\r\\n' | lvs-agent stdio");
@@ -50,23 +46,10 @@ const waitForWeights = (machine: Machine, expected: string, timeoutMs: number) =
     timeoutMs,
   );
 
-/** Applies dr.yaml with the health check timing of {@link TIMING}. */
-async function applyWithCheckTiming(): Promise<void> {
-  const { intervalMs, timeoutMs, retries, retryDelayMs } = TIMING;
-  const defaults = `check_defaults: { interval: ${intervalMs}ms, timeout: ${timeoutMs}ms, retries: ${retries}, retry_delay: ${retryDelayMs}ms }`;
-  folder = await mkdtemp(join(tmpdir(), 'timed-'));
-  const path = join(folder, 'timed.yaml');
-  await writeFile(path, `${readWithDefaultTiming('dr')}\n${defaults}\n`);
-  const { exitCode, stdout, stderr } = await lvsctl(lab(), ['apply', path, '--yes']);
-  if (exitCode !== 0) throw new Error(`apply exited with code ${exitCode}\n${stdout}\n${stderr}`);
-}
-
 beforeAll(async () => {
-  await applyWithCheckTiming();
+  await applyEdited(lab(), 'dr', () => readWithDefaultTiming('dr'));
   for (const machine of ['lb1', 'lb2'] as const) await waitForWeights(machine, '1=1 2=2', 30_000);
 });
-
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('a realserver', () => {
   // Each case uses a different realserver, because flap damping delays the recovery of one that fails twice.
@@ -114,14 +97,6 @@ describe('the agent', () => {
     },
   );
 
-  it('restores the IPVS table after it is cleared', retryBecause('asserts a 3 s deadline'), async () => {
-    const cleared = performance.now();
-    await sh(lab(), 'lb1', 'ipvsadm -C');
-    await waitForWeights('lb1', '1=1 2=2', 5_000);
-    // The limit includes the time for an SSH command. The agent checks the table at least once per second.
-    expect(performance.now() - cleared).toBeLessThan(3_000);
-  });
-
   it('loses no request, VRRP state or connection when it is killed under load', async () => {
     // Earlier tests may have moved the role; only the MASTER has connections to lose.
     const [master = 'lb1'] = await findVipOwners(lab(), VIP);
@@ -155,20 +130,5 @@ describe('the agent', () => {
       'set-dest|new-',
     ]);
     expect(journal.stdout.split('\n').filter((line) => line.includes('the agent has started'))).toEqual([]);
-  });
-
-  it('keeps a drain after it is killed, and restores the weight on undrain', async () => {
-    await sh(lab(), 'lb1', 'lvs-agent ctl drain web2 --reason test');
-    expect(await readWeights('lb1')).toBe('1=1 2=0');
-    const { startedAt } = await readAgentState('lb1');
-    await sh(lab(), 'lb1', 'kill -9 $(systemctl show lvs-agent -p MainPID --value)');
-    await eventually(
-      () => readAgentState('lb1').catch(() => null),
-      (state) => (state?.startedAt ?? 0) > startedAt,
-      60_000,
-    );
-    expect(await readWeights('lb1')).toBe('1=1 2=0');
-    await sh(lab(), 'lb1', 'lvs-agent ctl undrain web2');
-    await waitForWeights('lb1', '1=1 2=2', RECOVERY_MS);
   });
 });

@@ -9,8 +9,9 @@ import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const ORIGIN = 'http://10.77.1.254:8099';

@@ -10,8 +10,9 @@ import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { buildClientPrefix, runInLab } from '../../vm-lab/namespace.ts';
 import { getBridgePort } from '../../vm-lab/network.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, installFile, lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, readNextHops, waitForNextHops } from './scale-out/steps.ts';
 
 const lab = labForTests({ fresh: true, scaleOut: true, machines: [...DIRECTORS, 'web1'] });

@@ -6,19 +6,17 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import { cutLink, heal } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { apply, type CommandResult, findVipOwners, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
 const lab = labForTests();
 const URL = 'http://10.77.1.100/';
-
-/** For cases that run only in a soak run: they repeat a quick case at another point, or take half a minute each. */
-const soakOnly = it.runIf(inject('soak'));
 
 let folder = '';
 let variantCount = 0;
@@ -184,7 +182,7 @@ describe('a host that denies access', () => {
 });
 
 describe('a host that does not meet the requirements for a director', () => {
-  soakOnly('has no ip_vs module: nothing is changed, and the other director keeps serving', async () => {
+  it('has no ip_vs module: nothing is changed, and the other director keeps serving', async () => {
     await runScript(
       lab(),
       'lb2',
@@ -279,26 +277,18 @@ describe('a connection that is cut in the middle of an apply', () => {
     ['a director is being changed', 'lb2', /lb2: configuring the director\n/, 'systemctl stop lvs-agent'],
     ['the agent is uploaded', 'lb2', /lb2: uploading the agent\n/, 'rm /opt/lvs-agent/releases/*/stamp'],
   ] as const;
-  it.each(inject('soak') ? cutPoints : cutPoints.slice(-1))(
-    'while %s',
-    async (_what, machine, progressLine, sabotage) => {
-      await runScript(lab(), machine, sabotage);
-      const path = await writeNextVariant();
-      const running = startApply(path);
-      await running.waitForStderr(progressLine);
-      await running.cut(machine);
-      const result = await running.ended;
-      expectOneError(
-        result,
-        2,
-        machine,
-        /the SSH connection was lost; Check the network, and that the host is still up/,
-      );
-      expect(result.stderr).toMatch(/^apply failed: completed changes are kept; run lvsctl apply again to continue$/m);
-      if (/uploading/.test(progressLine.source)) await simulateInterruptedUpload();
-      await expectConverges(path);
-    },
-  );
+  it.each(cutPoints)('while %s', async (_what, machine, progressLine, sabotage) => {
+    await runScript(lab(), machine, sabotage);
+    const path = await writeNextVariant();
+    const running = startApply(path);
+    await running.waitForStderr(progressLine);
+    await running.cut(machine);
+    const result = await running.ended;
+    expectOneError(result, 2, machine, /the SSH connection was lost; Check the network, and that the host is still up/);
+    expect(result.stderr).toMatch(/^apply failed: completed changes are kept; run lvsctl apply again to continue$/m);
+    if (/uploading/.test(progressLine.source)) await simulateInterruptedUpload();
+    await expectConverges(path);
+  });
 
   /** Creates the files that a host leaves behind if it loses power during an upload. */
   async function simulateInterruptedUpload(): Promise<void> {
@@ -309,7 +299,7 @@ describe('a connection that is cut in the middle of an apply', () => {
     await runScript(lab(), 'lb2', 'cd /opt/lvs-agent; mkdir incoming; echo half | tee incoming/node incoming.tar.gz');
   }
 
-  soakOnly('when the cable is unplugged and plugged in again', async () => {
+  it('when the cable is unplugged and plugged in again', async () => {
     const path = await writeNextVariant();
     await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
     const running = startApply(path);

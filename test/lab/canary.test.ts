@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { reboot } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { findForceFlags, findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
@@ -49,8 +50,11 @@ async function expectRefused(path: string): Promise<string> {
 beforeAll(() => run(0, 'apply', BASE, '--yes'), 600_000);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('undoes a wrong check path on the BACKUP and quotes the 404', async () => {
+it('undoes a wrong check path on the BACKUP, quotes the 404, and adds no history entry', async () => {
+  const readHistory = async () => JSON.parse((await run(0, 'history', BASE, '--json')).stdout).entries;
+  const history = await readHistory();
   expect(await expectRefused(WRONG_CHECK)).toContain('404');
+  expect(await readHistory()).toEqual(history);
   // The alarms of the restored director last until its checks have passed again.
   const readVerification = async () => (await readStatus()).verification;
   await expect.poll(readVerification, { timeout: 30_000 }).toEqual({ passed: true, findings: [] });

@@ -13,8 +13,9 @@ import { run, runScript } from '../../vm-lab/exec.ts';
 import { addDelay } from '../../vm-lab/faults.ts';
 import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { type CommandResult, findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const DIRECTORS = ['lb1', 'lb2'] as const;
 const REALSERVERS = ['web1', 'web2'] as const;

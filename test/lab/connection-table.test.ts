@@ -7,8 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const WARNING = /the IPVS connection table has 2\^1[28] buckets, but the topology sets 2\^14/;

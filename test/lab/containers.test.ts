@@ -4,9 +4,10 @@ import { reboot } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { buildContainerScript, buildDockerRules, buildPodmanIptablesRules } from '../published-ports.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { enableFarClients, startFarRequests } from './far-client.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
 import { expectVerifiedUnderLoad, waitForEndOfHandOver } from './repeated-verification.ts';
 

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { VerificationFinding } from '../../src/model/status/verification.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { enableFarClients, startFarRequests } from './far-client.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
 const lab = labForTests({ fresh: true });

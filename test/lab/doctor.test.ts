@@ -7,8 +7,9 @@ import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
+import { eventually } from '../wait.ts';
 import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const DR = topologyPath('dr');

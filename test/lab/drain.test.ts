@@ -6,13 +6,15 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import fc from 'fast-check';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
@@ -30,7 +32,7 @@ interface Load {
   readonly downloads: number;
 }
 
-const DOWNLOADS = inject('soak') ? 100 : 10;
+const DOWNLOADS = 100;
 /** The rate of each download. The total must fit what a small virtual machine can send alongside its other work. */
 const BYTES_PER_SECOND = 100_000;
 
@@ -38,7 +40,6 @@ interface Variant {
   readonly title: string;
   /** Lines that replace the `scheduler` line of the service. */
   readonly lines: readonly string[];
-  readonly isQuick?: true;
   /**
    * Runs {@link injectFaults} during the drain. The result does not depend on the scheduler, but persistence relies on
    * a setting that must survive a restart of the agent.
@@ -48,7 +49,7 @@ interface Variant {
 
 const SCHEDULERS = ['rr', 'lc', 'wlc', 'sed', 'nq', 'fo', 'lblc', 'lblcr'] as const;
 const VARIANTS: readonly Variant[] = [
-  { title: 'wrr', lines: ['scheduler: wrr'], isQuick: true, injectsFaults: true },
+  { title: 'wrr', lines: ['scheduler: wrr'], injectsFaults: true },
   ...SCHEDULERS.map((name) => ({ title: name, lines: [`scheduler: ${name}`] })),
   // For ovf, a weight is a connection limit. Clients beyond the limit are refused.
   {
@@ -225,8 +226,9 @@ async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void
   expect(await readWeightAndReason(owner, realserver)).toMatch(/^[1-9]\d* $/);
 }
 
-// Each variant runs a minute of load, so a quick run has only one.
-const SELECTED = VARIANTS.filter(({ isQuick = false }) => isQuick || inject('soak'));
+// The other variants differ only in the kernel's scheduler, so the seed of the run selects two of them.
+const { always, others } = Object.groupBy(VARIANTS, ({ injectsFaults }) => (injectsFaults ? 'always' : 'others'));
+const SELECTED = [...fc.sample(fc.noBias(fc.subarray(others, { minLength: 2, maxLength: 2 })), 1)[0], ...always];
 
 describe.each(SELECTED.map((variant, index) => [variant.title, index, variant] as const))(
   'with %s',

@@ -7,6 +7,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import {
   apply,
   findArpResponders,
@@ -16,7 +17,7 @@ import {
   sendRequests,
   topologyPath,
 } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;

@@ -13,10 +13,10 @@ const DEFAULT_ROUTE = 'ip route replace default via 10.77.1.254';
 let farClientCount = 0;
 
 /** Gives the client the whole far network, and each machine a default route to the client that survives a reboot. */
-export async function enableFarClients(lab: Lab) {
+export async function enableFarClients(lab: Lab, machines = MACHINES) {
   await sh(lab, 'client', `ip address replace ${FAR_NETWORK}.1/24 dev lo`);
   const script = `${DEFAULT_ROUTE} && echo '${DEFAULT_ROUTE}' >>/etc/lab/boot && sync`;
-  await Promise.all(MACHINES.map((machine) => sh(lab, machine, script)));
+  await Promise.all(machines.map((machine) => sh(lab, machine, script)));
 }
 
 /** Each call uses a new source address, so that no request matches an old connection entry. */

@@ -18,7 +18,8 @@ import { readLabStatus } from '../../vm-lab/status.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { getPowerState } from '../../vm-lab/virtual-machine.ts';
 import { retryBecause } from '../retry.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 

@@ -2,13 +2,14 @@
  * Tests planned failovers under load. In DR and TUN mode, no connection is affected, whatever happens to the old MASTER
  * afterwards. In NAT mode, the command reports in advance how many connections would be lost.
  */
-import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 /** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
 const lab = labForTests({ fresh: true });
@@ -218,11 +219,6 @@ interface Case {
   readonly topology: string;
   readonly claim: string;
   readonly run: () => Promise<void>;
-  /**
-   * Marks the case of the quick run. It covers the steps that all cases share: non-ARP addresses, relaying, and the
-   * adoption of connections by the new MASTER.
-   */
-  readonly isQuick?: true;
 }
 
 const CASES: readonly Case[] = [
@@ -230,7 +226,6 @@ const CASES: readonly Case[] = [
     topology: 'dr',
     claim: 'a failover and a failback lose nothing, and only one host answers ARP for the VIP',
     run: testRoundTripInDr,
-    isQuick: true,
   },
   {
     topology: 'dr',
@@ -251,10 +246,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-// Each case runs a minute of load, so a quick run has only one.
-const SELECTED = CASES.filter(({ isQuick = false }) => isQuick || inject('soak'));
-
-describe.each([...Map.groupBy(SELECTED, (testCase) => testCase.topology)])('in %s', (name, cases) => {
+describe.each([...Map.groupBy(CASES, (testCase) => testCase.topology)])('in %s', (name, cases) => {
   beforeAll(() => apply(lab(), name));
   it.each(cases.map((testCase) => [testCase.claim, testCase] as const))('%s', (_claim, { run }) => run());
   afterEach(async ({ task }) => {

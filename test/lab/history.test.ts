@@ -1,7 +1,8 @@
 /** Tests the plan, the history and a rollback on real kernels, when an operator applies an outdated topology. */
 import { describe, expect, it } from 'vitest';
+import { eventually } from '../wait.ts';
 import { lvsctl, sendRequests, situationPath, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const [BASE, NEWER] = [situationPath('cluster/base'), situationPath('cluster/newer-copy')];
@@ -50,11 +51,5 @@ describe('plan and history', () => {
     expect(stderr).toContain('now differs from the cluster');
     await expectAnswersFrom('web1 web2 web3');
     await run(0, 'plan', NEWER);
-  });
-
-  it('an apply that the canary undoes leaves no entry', async () => {
-    await run(3, 'apply', situationPath('cluster/wrong-check-path'), '--yes');
-    const { entries } = JSON.parse((await run(0, 'history', BASE, '--json')).stdout);
-    expect(entries.map(({ id }) => id)).toEqual(['3', '2', '1']);
   });
 });

@@ -10,6 +10,7 @@ import { afterAll, expect, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { isMachine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import {
   apply,
   type CommandResult,
@@ -19,7 +20,7 @@ import {
   sh,
   topologyPath,
 } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });
 

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { MACHINES } from '../../vm-lab/hosts-and-addresses.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ profile: 'hostile' });
 

@@ -10,8 +10,9 @@ import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { getAddress6, getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
 /** Needs a fresh lab: other topologies use other addresses, and apply would wait for their connections to expire. */

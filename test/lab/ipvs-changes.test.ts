@@ -1,10 +1,11 @@
 /** Tests changes of the IPVS table and the sysctls: a new mode, the agent's own timers, and other programs. */
 import { beforeAll, expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const BASE = situationPath('data-path/base');

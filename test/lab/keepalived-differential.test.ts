@@ -2,7 +2,7 @@
  * Compares real keepalived with the agent that runs the imported topology. For each configuration, both must have the
  * same IPVS table, VIPs, routes and advertisements: at the start, after each injected fault, and after the repair.
  */
-import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { CASES, type Expectation } from './keepalived-differential/cases.ts';
 import { DirectorPair, MACHINES } from './keepalived-differential/director-pair.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -25,7 +25,7 @@ function toAssertion({ has = [], lacks = [] }: Expectation): (lines: readonly st
 
 const withoutLog = (lines: readonly string[]): string[] => lines.filter((line) => !line.startsWith('log '));
 
-it.each(CASES.filter(({ isQuick }) => isQuick || inject('soak')))(
+it.each(CASES)(
   'the agent behaves like keepalived with $name',
   async ({ name, dips = ['front=192.0.2.11'], secrets = {}, start, steps }) => {
     const repairs: string[] = [];

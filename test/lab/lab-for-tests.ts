@@ -8,8 +8,6 @@ import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
 import { readLabState } from '../../vm-lab/running-lab-state-file.ts';
 
-export { eventually } from './eventually.ts';
-
 /** Concurrent test runs need one lab each. Set LVSCTL_TEST_LAB to choose another name. */
 export const TEST_LAB = process.env['LVSCTL_TEST_LAB'] ?? 'test';
 

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { leaveVanishedClients } from '../../vm-lab/vanished-clients.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });

@@ -11,7 +11,8 @@ import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { findLabProcesses, findNamespace } from '../../vm-lab/namespace.ts';
 import { openLab } from '../../vm-lab/open-running-lab.ts';
-import { eventually, labForTests, TEST_LAB } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
+import { labForTests, TEST_LAB } from './lab-for-tests.ts';
 
 const first = labForTests();
 const other = getLabPaths(`${TEST_LAB}-other`);

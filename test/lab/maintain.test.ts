@@ -7,12 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
 /** Needs a fresh lab, because nginx would still hold the connections of clients that other tests have killed. */
@@ -178,27 +179,19 @@ async function expectNoLossDuring(keepAlives: number, work: () => Promise<void>)
   expect(await traffic.finish()).toEqual({ causes: {}, cuts: [] });
 }
 
-// A reboot under load takes a minute, so a quick run has fewer of them.
-const isSoak = inject('soak');
-
-describe('lvsctl maintain', { timeout: isSoak ? 3_600_000 : 1_200_000 }, () => {
+describe('lvsctl maintain', { timeout: 1_200_000 }, () => {
   it('reboots realservers one by one without a failed request or a cut download, even if it is killed midway', () =>
-    expectNoLossDuring(0, () => maintainWithKills(REALSERVERS, isSoak ? 5 : 1)));
+    expectNoLossDuring(0, () => maintainWithKills(REALSERVERS, 2)));
 
   it('reboots directors after failing over, and cuts no idle connection', () =>
     expectNoLossDuring(40, async () => {
-      const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-      await maintainWithKills(isSoak ? ['lb1', 'lb2'] : [master as Machine], 0);
-      expect(await findVipOwners(lab(), VIP)).not.toEqual(isSoak ? [] : [master]);
+      await maintainWithKills(['lb1', 'lb2'], 0);
+      expect(await findVipOwners(lab(), VIP)).toHaveLength(1);
     }));
-
-  it.runIf(isSoak)('converges after it is killed fifty times', () =>
-    expectNoLossDuring(0, () => maintainWithKills([...REALSERVERS, 'lb1'], 50)),
-  );
 
   it('converges after a host loses power at a random time', async () => {
     await waitUntilStable();
-    for (const [round, afterMs] of sampleDelays(isSoak ? 10 : 1, MAX_POWER_OFF_DELAY_MS).entries())
+    for (const [round, afterMs] of sampleDelays(3, MAX_POWER_OFF_DELAY_MS).entries())
       await maintainWithPowerLoss(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);
   });
 });

@@ -6,21 +6,17 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { renderAcceptScript, renderRelayScript } from '../../src/controller/cluster/migration/relay-scripts.ts';
 import { runScript } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/**
- * Migrating the MASTER and reverting take three more minutes. A quick run ends with a mixed pair of keepalived and
- * lvs-agent.
- */
-const IS_SOAK = inject('soak');
 const lab = labForTests({ fresh: true });
 const CONF = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const VIP = '10.77.1.100';
@@ -248,7 +244,7 @@ describe('a keepalived pair', () => {
     });
   });
 
-  it.runIf(IS_SOAK)('gets keepalived back if a tracker puts the new agent into FAULT', async () => {
+  it('gets keepalived back if a tracker puts the new agent into FAULT', async () => {
     const failing = join(folder, 'failing.yaml');
     const tracked = parse(await readFile(topology, 'utf8'));
     // The tracker passes its trial, because keepalived is still running then.
@@ -258,7 +254,7 @@ describe('a keepalived pair', () => {
     await expectRestored(failing, /VRRP instance shop is in FAULT: .*alive/);
   });
 
-  it.runIf(IS_SOAK)('gets keepalived back if the new agent does not hear the MASTER', async () => {
+  it('gets keepalived back if the new agent does not hear the MASTER', async () => {
     const dropIn = '/etc/systemd/system/keepalived.service.d/deaf.conf';
     const rule = 'INPUT -p 112 -j DROP';
     const settings = `[Service]\nExecStopPost=iptables-legacy -I ${rule}\nExecStartPre=-iptables-legacy -D ${rule}`;
@@ -343,7 +339,7 @@ describe('a mixed pair of keepalived and lvs-agent', () => {
     expect(back.gapMs).toBeLessThan(MAX_HANDOVER_GAP_MS);
   });
 
-  it.runIf(IS_SOAK)('has its MASTER migrated, make before break', async () => {
+  it('has its MASTER migrated, make before break', async () => {
     const { gapMs } = await measureDuring('migrate lb1, MASTER', async () =>
       expectSuccess(await runOnTopology('migrate', 'lb1', '--yes')),
     );
@@ -359,7 +355,7 @@ describe('a mixed pair of keepalived and lvs-agent', () => {
   });
 });
 
-describe.runIf(IS_SOAK)('a pair of lvs-agents', () => {
+describe('a pair of lvs-agents', () => {
   it('is not reverted to a keepalived that is incompatible with the other director', async () => {
     const other = join(folder, 'changed.yaml');
     await writeFile(other, (await readFile(topology, 'utf8')).replace('vrid: 51', 'vrid: 52'));

@@ -6,8 +6,9 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sendRequests, sh, situationPath, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
 const lab = labForTests({ fresh: true });

@@ -1,10 +1,11 @@
 /** Tests Debian's Patroni, etcd and PostgreSQL under systemd, behind a service for writes and one for reads. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
+import { eventually } from '../wait.ts';
 import { sh } from './cluster-commands.ts';
 import { startPatroni } from './databases/patroni.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, hasDatabases: true });
 const { cli, expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);

@@ -6,13 +6,14 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type AgentState, agentState, type InstanceState } from '../../src/model/status/agent-state.ts';
 import { cutLink, heal } from '../../vm-lab/faults.ts';
 import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 import { confirmOn } from './trial-steps.ts';
 import { startVipMonitor } from './vip-monitor.ts';
@@ -145,13 +146,10 @@ describe('an incompatible VRRP change', () => {
     expect((await lvsctl(lab(), ['plan', path])).stdout).toMatch(/^Nothing to change$/m);
   });
 
-  const version2 = ['version: 2'];
   const password = (pass: string) => ['version: 2', `authentication: { pass: ${pass} }`];
-  it.runIf(inject('soak')).each<[string, readonly string[], readonly string[]]>([
-    ['the version', [], version2],
-    ['the first password', version2, password('one')],
+  it.each<[string, readonly string[], readonly string[]]>([
+    ['the version and the first password', [], password('one')],
     ['another password', password('one'), password('two')],
-    ['the transport', [], ['transport: multicast']],
     ['several settings at once', password('two'), ['vrid: 62', 'transport: multicast']],
   ])('causes no disruption: %s', async (_what, before, after) => {
     await applyFile(await writeVrrpVariant(...before));

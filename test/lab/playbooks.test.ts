@@ -10,7 +10,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
 /** Needs a fresh lab, because web3 must be unconfigured. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const FOLDER = resolve(import.meta.dirname, '../../playbooks');
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { powerOff } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const VIPS = { dr: '10.77.1.100', nat: '10.77.1.101' };

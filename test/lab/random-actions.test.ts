@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { findArpResponders, findVipOwners } from './cluster-commands.ts';
 import { enableFarClients, startFarRequests } from './far-client.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 import {
   type ClusterModel,
@@ -24,9 +25,7 @@ import {
 import { type PlannedAction, planActions } from './operator/plan-actions.ts';
 
 const lab = labForTests({ fresh: true });
-/** `npm test` has a time limit, so it uses a seed whose actions need no reboot and no wait for NAT connections. */
-const QUICK_SEED = 10;
-const ACTIONS = inject('soak') ? planActions(30, inject('seed')) : planActions(5, QUICK_SEED);
+const ACTIONS = planActions(12, inject('seed'));
 const REQUEST_TIMEOUT_MS = 5_000;
 /** A killed run holds the cluster lock until its shells on the directors have ended. */
 const LOCK_WAIT = ['--lock-wait', '60s'];

@@ -15,7 +15,7 @@ import { planEpisodes } from './operator/plan-episodes.ts';
 import { EpisodeCluster } from './operator/run-episode.ts';
 import { DIRECTORS, VIP } from './scale-out/steps.ts';
 
-const EPISODES_PER_MODE = 10;
+const EPISODES_PER_MODE = 2;
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-episodes-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

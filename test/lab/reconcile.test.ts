@@ -6,11 +6,12 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { retryBecause } from '../retry.ts';
+import { eventually } from '../wait.ts';
 import { type CommandResult, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';
@@ -19,7 +20,7 @@ const SERVICE = `-t ${VIP}:80`;
 const FOREIGN = '-t 10.77.1.99:99';
 /** The agent checks the table twice per second. The rest is a margin for a busy machine. */
 const REPAIR_TIMEOUT_MS = 5_000;
-const CLEAR_COUNT = inject('soak') ? 30 : 5;
+const CLEAR_COUNT = 5;
 
 let folder = '';
 let variantCount = 0;

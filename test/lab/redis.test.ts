@@ -6,9 +6,10 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, sh } from './cluster-commands.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, hasDatabases: true });
 const { cli, expectExit, write, deploy, install, readStatus, printEventsOnFailure } = setUpCluster(lab);

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { reflectMulticast } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests({ fresh: true });

@@ -2,15 +2,15 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, inject, onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { verificationFinding } from '../../src/model/status/verification.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl } from './cluster-commands.ts';
-import { eventually } from './lab-for-tests.ts';
 
-const ROUNDS = inject('soak') ? 10 : 3;
+const ROUNDS = 3;
 const REQUEST_TIMEOUT_MS = 5_000;
 /** The lab's machines have no default route, so the path of clients on other networks cannot be verified. */
 const UNVERIFIABLE_IN_LAB = 'path.no_off_segment_route';

@@ -2,8 +2,9 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, requireSuccess, runOnAll } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 import { waitForEndOfHandOver } from './repeated-verification.ts';

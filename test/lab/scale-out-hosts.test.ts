@@ -1,8 +1,9 @@
 /** What apply and destroy do to BIRD and to the firewall of hardened directors, and what they refuse. */
 import { beforeAll, expect, it } from 'vitest';
 import { askRouter, reconfigureRouter } from '../../vm-lab/bgp-router.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess, runOnAll, withEdited } from './layout-commands.ts';
 import { DIRECTORS, openConnections, readNextHops, URL, VIP, waitForNextHops, waitForSync } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';

@@ -1,8 +1,9 @@
 /** What doctor says about broken sessions, and whether the exported lines work in Debian's FRR and BIRD. */
 import { beforeAll, expect, it } from 'vitest';
 import { askRouter, loadRouterConfig, reconfigureRouter } from '../../vm-lab/bgp-router.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess, withEdited } from './layout-commands.ts';
 import { DIRECTORS, openConnections, URL, VIP, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';

@@ -4,7 +4,7 @@
  * test/reference-schedulers.
  */
 import { resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { RequestGroup, RequestResult } from '../../vm-lab/load/sequential-requests.ts';
 import { startLongLivedConnections, startSequentialRequests } from '../../vm-lab/traffic.ts';
@@ -15,8 +15,9 @@ import { mh } from '../reference-schedulers/maglev.ts';
 import { fo, ovf } from '../reference-schedulers/priority.ts';
 import { rr, wrr } from '../reference-schedulers/round-robin.ts';
 import { type Algorithm, type Packet, type Server, simulate } from '../reference-schedulers/scheduler.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import {
   addClients,
   CLIENT_ADDRESSES,
@@ -36,7 +37,7 @@ const [ONE_CLIENT = ''] = CLIENT_ADDRESSES;
 /** Checks run every second. The rest is a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 60_000;
 /** The number of requests per client address. */
-const ROUNDS = inject('soak') ? 5 : 1;
+const ROUNDS = 2;
 
 let master: Machine = 'lb1';
 let table: IpvsTable = new Map();

@@ -12,8 +12,9 @@ import {
 import { toShellCommand } from '../../src/model/config/shell-command.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { buildNextVersion } from './next-version.ts';
 
 const lab = labForTests({ machines: ['lb1'], fresh: true });

@@ -1,8 +1,9 @@
 /** Tests that source NAT in one service does not delay the clients of another that reuse their source ports. */
 import { beforeAll, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, listAgentRules, requireSuccess } from './layout-commands.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 

@@ -2,9 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { sendRequests, sh } from './cluster-commands.ts';
 import { HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, scaleOut: true });
 const { expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);

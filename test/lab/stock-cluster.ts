@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
+import { eventually } from '../wait.ts';
 import { lvsctl, sh } from './cluster-commands.ts';
-import { eventually } from './lab-for-tests.ts';
 
 export const STOCK_TIMEOUT_MS = 1_800_000;
 export const STOCK_URLS = {

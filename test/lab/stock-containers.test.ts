@@ -1,9 +1,10 @@
 /** Runs Debian's Docker and Podman with their default settings as realservers, on Debian 13's own kernel. */
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../wait.ts';
 import { sh, situationPath } from './cluster-commands.ts';
 import { startFarRequests } from './far-client.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
-import { expectEmptyPlan, FAR_CLIENT, STOCK_TIMEOUT_MS, STOCK_URLS, succeed } from './stock-cluster.ts';
+import { labForTests } from './lab-for-tests.ts';
+import { expectEmptyPlan, FAR_CLIENT, STOCK_TIMEOUT_MS, STOCK_URLS, succeed, writeVariant } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'web1', 'web2'] as const;
 const lab = labForTests({ fresh: true, backend: 'qemu', machines: MACHINES });
@@ -97,4 +98,25 @@ describe('containers', { timeout: STOCK_TIMEOUT_MS }, () => {
     await expectBothToServe();
     await expectEmptyPlan(lab(), TOPOLOGY);
   });
+});
+
+// The kernel of User-Mode Linux lacks this scheduler. It is random, so it has no reference implementation.
+it('twos prefers the higher weight, and skips a drained realserver', { timeout: STOCK_TIMEOUT_MS }, async () => {
+  const realservers = '[{ name: web1, port: 80 }, { name: web2, port: 80, weight: 3 }]';
+  const topology = writeVariant(
+    TOPOLOGY,
+    `  twos: { listen: 10.77.1.101:81, mode: nat, scheduler: twos, realservers: ${realservers} }\n`,
+  );
+  const countAnswers = async () => {
+    const text = await sh(lab(), 'client', 'for i in $(seq 200); do curl -s -m 10 http://10.77.1.101:81/; done');
+    return { web1: text.split('web1').length - 1, web2: text.split('web2').length - 1 };
+  };
+  await succeed(lab(), 'apply', topology, '--yes');
+  expect(await sh(lab(), 'lb1', 'cat /proc/net/ip_vs')).toMatch(/^TCP .* twos/m);
+  const { web1, web2 } = await countAnswers();
+  expect(web1 + web2).toBe(200);
+  expect(web1).toBeGreaterThan(0);
+  expect(web2).toBeGreaterThan(web1);
+  await succeed(lab(), 'drain', 'web2', '-t', topology);
+  expect(await countAnswers()).toEqual({ web1: 200, web2: 0 });
 });

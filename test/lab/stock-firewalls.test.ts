@@ -1,8 +1,9 @@
 /** Follows the advice of `firewall: check` on Debian 13's own kernel. lb1 runs firewalld, and lb2 runs ufw. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { DOWNLOAD_BYTES, downloadOverNarrowPath } from './narrow-path.ts';
 import {
   expectAllModesToServe,

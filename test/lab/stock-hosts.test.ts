@@ -2,8 +2,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, sh, situationPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { DOWNLOAD_BYTES, downloadOverNarrowPath } from './narrow-path.ts';
 import {
   expectAllModesToServe,

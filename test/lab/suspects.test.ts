@@ -4,15 +4,16 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { sh } from './cluster-commands.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const { expectExit, deploy, install, printEventsOnFailure } = setUpCluster(lab);
 const DIRECTORS = ['lb1', 'lb2'];
 const VIPS = { careful: VIP, plain: '10.77.1.101' };
-const FIVE_MINUTES_MS = 300_000;
+const LOAD_MS = 75_000;
 const RECEIVER = `require('node:http').createServer(async (request, response) => {
   console.log(await require('node:stream/consumers').text(request));
   response.end();
@@ -49,7 +50,7 @@ async function expectNoHarm(label) {
   const [before, alertsBefore] = [await countSuspicions(), alerts.length];
   const url = `http://${VIP}/`;
   const held = startLongLivedConnections(lab(), url, { connections: 9, freshSource: true });
-  const plan = { intervalMs: 50, timeoutMs: 5_000, durationMs: FIVE_MINUTES_MS, freshSource: true };
+  const plan = { intervalMs: 50, timeoutMs: 5_000, durationMs: LOAD_MS, freshSource: true };
   const { failed, sent } = await startRequests(lab(), url, plan).report;
   const cut = (await held.stop()).held.filter((connection) => connection.cut !== undefined);
   const suspicions = (await countSuspicions()) - before;

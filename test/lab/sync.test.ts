@@ -1,10 +1,11 @@
 /** Tests connection sync: which connections the BACKUP can take over when the MASTER suddenly loses power. */
-import { beforeAll, expect, inject, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { LongLivedConnection } from '../../vm-lab/load/long-lived-connection-interface.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 /** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
 const lab = labForTests({ fresh: true });
@@ -51,46 +52,42 @@ function summarizeLossByAge(held: readonly LongLivedConnection[], nowMs: number)
   return { words: words.join(', '), lostShare: lost / of };
 }
 
-// A soak run fails over in both directions.
-it.each(inject('soak') ? [1, 2] : [1])(
-  'idle connections and downloads survive a crash of the MASTER (%i)',
-  async () => {
-    await eventually(
-      async () => ({
-        owners: await findVipOwners(lab(), VIP),
-        status: (await lvsctl(lab(), ['status', topologyPath('dr')])).stdout,
-      }),
-      ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
-      60_000,
-    );
-    const [master = 'lb1'] = await findVipOwners(lab(), VIP);
-    const plan = { patienceMs: REQUEST_TIMEOUT_MS, freshSource: true };
-    const downloads = startLongLivedConnections(lab(), URL, { ...plan, connections: 0, downloads: DOWNLOADS });
-    await downloads.until(
-      ({ held }) => held.length === DOWNLOADS && held.every(({ received }) => received > 1_000_000),
-      60_000,
-    );
-    // Each idle connection sends one request when it opens, and one at the end to verify that it still works.
-    const idle = startLongLivedConnections(lab(), URL, {
-      ...plan,
-      connections: CONNECTIONS,
-      spacingMs: SPACING_MS,
-      everyMs: 0,
-    });
-    await idle.until(({ held }) => held.length === CONNECTIONS, 60_000);
-    const crashedMs = Date.now();
-    await powerOff(lab(), master);
-    await eventually(
-      () => findVipOwners(lab(), VIP, [master === 'lb1' ? 'lb2' : 'lb1']),
-      (owners) => owners.length === 1,
-      30_000,
-    );
-    const [connections, running] = await Promise.all([idle.stop(), downloads.stop()]);
-    const { words, lostShare } = summarizeLossByAge(connections.held, crashedMs);
-    console.log(`idle connections ${words}; downloads: ${running.cutDownloads} of ${DOWNLOADS} lost`);
-    expect(connections.held.filter(({ received }) => received === 0)).toEqual([]);
-    expect(running.cutDownloads).toBe(0);
-    expect(lostShare).toBeLessThanOrEqual(MAX_LOST_SHARE);
-    await powerOn(lab(), master);
-  },
-);
+it('idle connections and downloads survive a crash of the MASTER', async () => {
+  await eventually(
+    async () => ({
+      owners: await findVipOwners(lab(), VIP),
+      status: (await lvsctl(lab(), ['status', topologyPath('dr')])).stdout,
+    }),
+    ({ owners, status }) => owners.length === 1 && /BACKUP/.test(status) && !/waiting for|! /.test(status),
+    60_000,
+  );
+  const [master = 'lb1'] = await findVipOwners(lab(), VIP);
+  const plan = { patienceMs: REQUEST_TIMEOUT_MS, freshSource: true };
+  const downloads = startLongLivedConnections(lab(), URL, { ...plan, connections: 0, downloads: DOWNLOADS });
+  await downloads.until(
+    ({ held }) => held.length === DOWNLOADS && held.every(({ received }) => received > 1_000_000),
+    60_000,
+  );
+  // Each idle connection sends one request when it opens, and one at the end to verify that it still works.
+  const idle = startLongLivedConnections(lab(), URL, {
+    ...plan,
+    connections: CONNECTIONS,
+    spacingMs: SPACING_MS,
+    everyMs: 0,
+  });
+  await idle.until(({ held }) => held.length === CONNECTIONS, 60_000);
+  const crashedMs = Date.now();
+  await powerOff(lab(), master);
+  await eventually(
+    () => findVipOwners(lab(), VIP, [master === 'lb1' ? 'lb2' : 'lb1']),
+    (owners) => owners.length === 1,
+    30_000,
+  );
+  const [connections, running] = await Promise.all([idle.stop(), downloads.stop()]);
+  const { words, lostShare } = summarizeLossByAge(connections.held, crashedMs);
+  console.log(`idle connections ${words}; downloads: ${running.cutDownloads} of ${DOWNLOADS} lost`);
+  expect(connections.held.filter(({ received }) => received === 0)).toEqual([]);
+  expect(running.cutDownloads).toBe(0);
+  expect(lostShare).toBeLessThanOrEqual(MAX_LOST_SHARE);
+  await powerOn(lab(), master);
+});

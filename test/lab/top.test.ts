@@ -11,8 +11,9 @@ import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { Terminal } from '../scenarios/terminal.ts';
 import { IDLE_RUN, TOUR, writeIdlePlaybook } from '../scenarios/top-tour.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const TOP = resolve(import.meta.dirname, '../../bin/lvsctl top');

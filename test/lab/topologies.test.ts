@@ -1,14 +1,15 @@
 /**
  * Applies every example topology for the lab in sequence on the same hosts, so each must also remove what the previous
- * one left. Each must serve real traffic, give an empty second plan, and survive a reboot of every machine.
+ * one left. Each must serve real traffic and give an empty second plan.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { describe, expect, inject, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, rebootAll, sendRequests, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad, waitForEndOfHandOver } from './repeated-verification.ts';
 
 interface Case {
@@ -19,28 +20,13 @@ interface Case {
   readonly owners: Readonly<Record<string, Machine>>;
 }
 
-/** Most other lab tests already use dr.yaml, so here it is included only in a soak run. */
-const DR: readonly Case[] = inject('soak')
-  ? [
-      {
-        name: 'dr',
-        traffic: { 'http://10.77.1.100/': { web1: 13, web2: 27 } },
-        owners: { '10.77.1.100': 'lb1' },
-      },
-    ]
-  : [];
-
-/**
- * The NAT topologies come last. Their closed connections always take two minutes to expire (the TIME_WAIT timeout
- * cannot be set), and an apply that removes a NAT service waits for that. A soak run does wait, and applies `dr` again.
- */
+/** The NAT topologies are together, because an apply that removes a NAT service can wait two minutes for its entries. */
 const CASES: readonly Case[] = [
   {
     name: 'dual-master',
     traffic: { 'http://10.77.1.103/': { web1: 20, web2: 20 }, 'http://10.77.1.104/': { web1: 20, web2: 20 } },
     owners: { '10.77.1.103': 'lb1', '10.77.1.104': 'lb2' },
   },
-  ...DR,
   { name: 'tun', traffic: { 'http://10.77.1.102/': { web1: 20, web2: 20 } }, owners: { '10.77.1.102': 'lb2' } },
   // Persistent: one client stays on one realserver.
   {
@@ -49,7 +35,6 @@ const CASES: readonly Case[] = [
     owners: { '10.77.1.105': 'lb1' },
   },
   { name: 'vrrp-only', traffic: { 'http://10.77.1.107/': { director: 40 } }, owners: { '10.77.1.107': 'lb1' } },
-  ...DR,
   {
     name: 'nat',
     traffic: { 'http://10.77.1.101:8080/': { one: 40 } },
@@ -60,16 +45,11 @@ const CASES: readonly Case[] = [
     traffic: { 'http://10.77.1.106/': { web1: 20, web2: 20 } },
     owners: { '10.77.1.106': 'lb1', '10.77.2.2': 'lb1' },
   },
-  ...DR,
+  { name: 'dr', traffic: { 'http://10.77.1.100/': { web1: 13, web2: 27 } }, owners: { '10.77.1.100': 'lb1' } },
 ];
 
-/**
- * A quick run reboots only TUN (VIPs on lo and a tunnel; DR uses the same unit for its VIPs) and NAT (return routes). A
- * soak run reboots every topology.
- */
-function isRebooted(name: string): boolean {
-  return inject('soak') || name === 'nat' || name === 'tun';
-}
+/** Together, these have everything that a boot must restore: VIPs on lo, tunnels, marks, return routes and static VIPs. */
+const REBOOTED = ['tun', 'fwmark', 'nat', 'one-director'];
 
 /**
  * lvsctl removes a service only after its connection entries have expired, which takes two minutes by default. In DR
@@ -109,7 +89,7 @@ describe('topologies in the lab', () => {
       .join();
     // The name alone is not enough, because `'full'` is also a value of other settings.
     const isAppliedElsewhere = (name: string): boolean =>
-      [`topologyPath('${name}')`, `apply(lab(), '${name}'`, `'apply', '${name}'`].some((use) =>
+      [`topologyPath('${name}')`, `apply(lab(), '${name}'`, `'apply', '${name}'`, `describe('${name}'`].some((use) =>
         elsewhere.includes(use),
       );
     const untested = readdirSync(dirname(topologyPath('dr')))
@@ -148,7 +128,7 @@ describe('topologies in the lab', () => {
       });
     }
 
-    if (!isRebooted(name)) return;
+    if (!REBOOTED.includes(name)) return;
     it('still works after a reboot of every machine, without another apply', async () => {
       await rebootAll(lab());
       await shortenFinTimeout();

@@ -77,26 +77,20 @@ describe('with VRRP, in DR and NAT', () => {
     await execa(await buildReleasedLvsctl('0.17.0'), ['apply', older, '--yes', '-i', lab().paths.inventory]);
   }, 900_000);
 
-  it('undoes a typo that came with the upgrade from 0.17.0, and then upgrades without a loss', LONG, async () => {
+  it('undoes a typo that came with the upgrade from 0.17.0, shows that, and then upgrades', LONG, async () => {
     const held = urls.map((url) => startLongLivedConnections(lab(), url, { connections: 20, freshSource: true }));
     for (const load of held) await load.until(({ held: open }) => open.length === 20, 30_000);
     await withoutFailedRequests(lab(), urls, async () => {
       await expectBackupReturns(lab(), { good, bad, master: 'lb1', backup: 'lb2' });
       expect((await readState(lab(), 'lb1')).version).toBe('0.17.0');
+      const undone = 'the trial of generation 2 was undone, and generation 1 was restored: lvsctl neither confirmed it';
+      expect(await run('status', good)).toContain(undone);
+      expect(await run('events', '-t', good)).toContain(undone);
+      expect(await run('history', good)).toMatch(/^2 .* lb2 +1 +lvsctl neither confirmed it/m);
       await run('apply', good, '--yes');
     });
     expect(await Promise.all(held.map(async (load) => (await load.stop()).cutConnections))).toEqual([0, 0]);
     await run('plan', good);
-  });
-
-  it('returns the BACKUP to its configuration when lvsctl is killed, and shows that', LONG, async () => {
-    await withoutFailedRequests(lab(), urls, () =>
-      expectBackupReturns(lab(), { good, bad, master: 'lb1', backup: 'lb2' }),
-    );
-    const undone = 'the trial of generation 3 was undone, and generation 2 was restored: lvsctl neither confirmed it';
-    expect(await run('status', good)).toContain(undone);
-    expect(await run('events', '-t', good)).toContain(undone);
-    expect(await run('history', good)).toMatch(/^3 .* lb2 +2 +lvsctl neither confirmed it/m);
   });
 
   it(

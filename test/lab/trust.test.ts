@@ -7,12 +7,13 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { apply, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 import { startVipMonitor } from './vip-monitor.ts';
 
@@ -128,7 +129,7 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
       await powerOn(lab(), host);
     },
   };
-  const rounds = Array.from({ length: inject('soak') ? 17 : 1 }, (_, round) => round);
+  const rounds = [1, 2];
   const cases = rounds.flatMap((round) =>
     Object.keys(interruptions).map((interruption) => [interruption, round] as const),
   );

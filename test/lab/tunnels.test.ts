@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import { apply, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const VIP = '10.77.1.102';

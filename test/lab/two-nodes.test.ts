@@ -11,8 +11,9 @@ import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
+import { eventually } from '../wait.ts';
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
 const lab = labForTests();

@@ -1,8 +1,9 @@
 /** Tests the systemd units on real hosts: their sandbox, their failures, and what they restore. */
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { apply, findVrrpPid, lvsctl, sendRequests, sh, topologyPath, withoutVrrpRestart } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const NAT = topologyPath('nat');

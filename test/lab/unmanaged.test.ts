@@ -9,8 +9,9 @@ import { reboot } from '../../vm-lab/faults.ts';
 import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { LVSCTL } from '../scenarios/lvsctl-process.ts';
+import { eventually } from '../wait.ts';
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true });
 const folder = mkdtempSync(join(tmpdir(), 'unmanaged-'));

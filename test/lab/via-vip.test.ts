@@ -5,11 +5,12 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 /** Needs a fresh lab: each apply would wait for the connections of other tests to expire. */
 const lab = labForTests({ fresh: true });
@@ -18,7 +19,7 @@ const DIRECTORS = ['lb1', 'lb2'] as const;
 /** Covers one or two timeouts at one check per second, plus a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 30_000;
 /** The number of probes that each director must send while only web1 fails. */
-const PROBES = inject('soak') ? 1_000 : 250;
+const PROBES = 250;
 
 let folder = '';
 beforeAll(async () => {

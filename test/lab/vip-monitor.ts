@@ -5,7 +5,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { buildHostCommand } from '../../vm-lab/exec.ts';
 import type { Host, Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
-import { eventually } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
 
 /** Longer than any test. The monitoring commands exit after this time even if the test does not stop them. */
 const MAX_DURATION_SECONDS = '600';

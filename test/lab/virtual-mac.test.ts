@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runScript } from '../../vm-lab/exec.ts';
 import { powerOff } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import {
   apply,
   findArpResponders,
@@ -19,7 +20,7 @@ import {
   sh,
   topologyPath,
 } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const VIP = '10.77.1.100';
 const MAC = '00:00:5e:00:01:33';

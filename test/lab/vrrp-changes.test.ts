@@ -8,6 +8,7 @@ import { runScript } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
+import { eventually } from '../wait.ts';
 import {
   findArpResponders,
   findForceFlags,
@@ -17,7 +18,7 @@ import {
   sh,
   situationPath,
 } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
 const VIP = '10.77.1.100';

@@ -1,7 +1,7 @@
 /** Starts Debian's Patroni and PostgreSQL on the realservers. web1 becomes the primary. */
 import { tryRun } from '../../../vm-lab/exec.ts';
+import { eventually } from '../../wait.ts';
 import { installFile, sh } from '../cluster-commands.ts';
-import { eventually } from '../eventually.ts';
 import { front, HOSTS } from './steps.ts';
 
 const toEtcdSettings = (etcd) => `ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379

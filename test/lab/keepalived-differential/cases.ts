@@ -18,8 +18,6 @@ interface Fault {
 
 interface Case {
   readonly name: string;
-  /** Whether the case also runs outside the soak. */
-  readonly isQuick?: true;
   /** The director's addresses for `lvsctl import --dip`. */
   readonly dips?: readonly string[];
   readonly secrets?: Readonly<Record<string, string>>;
@@ -56,7 +54,6 @@ export const CASES: readonly Case[] = [
   },
   {
     name: 'nat-sync-group',
-    isQuick: true,
     dips: BOTH_ARMS,
     start: { has: ['192.0.2.100/24 on front', '198.51.100.1/24 on back', '-r 198.51.100.22:8081 -m'] },
     steps: [
@@ -99,7 +96,6 @@ export const CASES: readonly Case[] = [
   },
   {
     name: 'sorry-server',
-    isQuick: true,
     start: { has: ['prio 100', '-r 192.0.2.22'], lacks: ['-r 192.0.2.23'] },
     steps: [
       {
@@ -218,7 +214,6 @@ export const CASES: readonly Case[] = [
   },
   {
     name: 'password',
-    isQuick: true,
     secrets: { VRRP_PASS_FRONT: 'longer-t' },
     start: { has: ['prio 150', 'auth "longer-t"'] },
     steps: [{ fault: breakApplication('app'), has: ['prio 130'] }],

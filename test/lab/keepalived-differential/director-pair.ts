@@ -10,8 +10,8 @@ import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { buildHostCommand, run, runScript } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
+import { eventually } from '../../wait.ts';
 import { lvsctl } from '../cluster-commands.ts';
-import { eventually } from '../lab-for-tests.ts';
 import { Observer } from './observer.ts';
 
 export const MACHINES = ['lb1', 'lb2'] as const;

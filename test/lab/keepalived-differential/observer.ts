@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { buildHostCommand, runScript } from '../../../vm-lab/exec.ts';
 import type { Machine } from '../../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
-import { eventually } from '../lab-for-tests.ts';
+import { eventually } from '../../wait.ts';
 
 /** Protocol 112 is VRRP, and 51 is AH. */
 const TCPDUMP = 'ip netns exec servers tcpdump -i any --immediate-mode -B 256 -s 256 -letnv proto 112 or proto 51';

@@ -9,8 +9,9 @@ import { powerOff, powerOn } from '../../../vm-lab/faults.ts';
 import { buildClientPrefix } from '../../../vm-lab/namespace.ts';
 import { read } from '../../docs/pages.ts';
 import { LVSCTL } from '../../scenarios/lvsctl-process.ts';
+import { eventually } from '../../wait.ts';
 import { sh } from '../cluster-commands.ts';
-import { eventually, labForTests } from '../lab-for-tests.ts';
+import { labForTests } from '../lab-for-tests.ts';
 import { fillIn, toLabAddresses } from './fill-in.ts';
 
 export const API_TOKEN = 'tok-7d20c4b1e96a';

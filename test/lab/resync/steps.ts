@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { run, tryRun } from '../../../vm-lab/exec.ts';
 import { startLongLivedConnections } from '../../../vm-lab/traffic.ts';
-import { eventually } from '../eventually.ts';
+import { eventually } from '../../wait.ts';
 
 export const IDLE_CONNECTIONS = 300;
 export const URLS = { dr: 'http://10.77.1.140/', nat: 'http://10.77.1.141/' };

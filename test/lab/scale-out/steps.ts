@@ -1,7 +1,7 @@
 /** Steps that the tests and the benchmark of announced VIPs share. */
 import { startLongLivedConnections } from '../../../vm-lab/traffic.ts';
+import { eventually } from '../../wait.ts';
 import { sh } from '../cluster-commands.ts';
-import { eventually } from '../eventually.ts';
 
 export const VIP = '10.77.9.100';
 export const URL = `http://${VIP}/`;

@@ -1,34 +1,53 @@
-/** Tests a pair in the middle of an upgrade: lb1 still runs an earlier release, and lb2 runs this release. */
+/** Upgrades a cluster of each earlier release under load. lb2 comes first, so the two releases also run side by side. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import type { RELEASED_COMMITS } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
-import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, withoutVrrpRestart } from './cluster-commands.ts';
+import {
+  findArpResponders,
+  findVipOwners,
+  findVrrpPid,
+  lvsctl,
+  sendRequests,
+  sh,
+  withoutVrrpRestart,
+} from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { buildNextVersion } from './next-version.ts';
+import { openConnections } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REQUEST_TIMEOUT_MS = 5_000;
 const CONNECTIONS = 20;
+const CLIENT = '10.77.1.254';
+const TOPOLOGY = readWithDefaultTiming('dr');
 const folder = mkdtempSync(join(tmpdir(), 'mixed-'));
 const path = join(folder, 'topology.yaml');
-writeFileSync(path, readWithDefaultTiming('dr'));
+writeFileSync(path, TOPOLOGY);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 beforeAll(() => installMixedPair('0.1.0'), 900_000);
 
+function runProgram(program: string, ...args: string[]) {
+  return execa(program, [...args, '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
+}
+
+async function runReleased(release: keyof typeof RELEASED_COMMITS, ...args: string[]) {
+  await runProgram(await buildReleasedLvsctl(release), ...args);
+}
+
 async function installMixedPair(release: keyof typeof RELEASED_COMMITS) {
-  const released = await buildReleasedLvsctl(release);
-  await execa(released, ['apply', '--yes', '-t', path, '-i', lab().paths.inventory], { stdin: 'ignore' });
+  await runReleased(release, 'apply', '--yes');
   await succeed('apply', '--yes', '--limit', 'lb2');
 }
 
@@ -40,8 +59,10 @@ async function succeed(...args: string[]) {
 }
 
 async function upgradeMaster() {
+  const [pid, countLost] = [await findVrrpPid(lab(), 'lb1'), await openConnections(lab(), CONNECTIONS, 2, URL)];
   await withoutFailedRequests(lab(), [URL], () => withoutVrrpRestart(lab(), 'lb1', () => succeed('apply', '--yes')));
-  expect(await findVipOwners(lab(), VIP)).toEqual(['lb1']);
+  expect([await countLost(), await findVipOwners(lab(), VIP)]).toEqual([0, ['lb1']]);
+  expect(await findVrrpPid(lab(), 'lb1')).not.toBe(pid);
 }
 
 /** Returns the exit code of a plan, and whether it warns of a postponed restart. */
@@ -122,55 +143,81 @@ it('the upgraded MASTER gets the new settings of lvs-vrrp when it is BACKUP', as
   expect(await readSandbox()).not.toBe(before);
 });
 
-it('a pair of release 0.6.0 and this release fails over both ways, and a drain ends by the sockets', async () => {
-  await succeed('destroy', '--yes');
-  await installMixedPair('0.6.0');
-  await expectLosslessFailovers('0.6.0');
-
-  await sendRequests(lab(), URL, 6);
-  expect(await succeed('drain', 'web1', '--wait', '--timeout', '30s')).toMatchObject({
-    realservers: [{ outcome: 'empty', rules: [{ rule: 'sockets' }] }],
+describe.each(['0.6.0', '0.17.0', '0.27.0'] as const)('release %s and this release', (release) => {
+  const readStored = async () => ({
+    directors: (await succeed('status')).directors.map(({ state }) => [state.overrides, state.blocks.entries]),
+    history: (await succeed('history')).entries,
   });
-  expect(await succeed('status')).toMatchObject({ alarms: [] });
-}, 900_000);
 
-it('the MASTER of release 0.6.0 is upgraded without a restart of lvs-vrrp', async () => {
-  await upgradeMaster();
-  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+  beforeAll(async () => {
+    await succeed('destroy', '--yes');
+    writeFileSync(path, TOPOLOGY.replace('weight: 2', 'weight: 5'));
+    await runReleased(release, 'apply', '--yes');
+    writeFileSync(path, TOPOLOGY);
+    await installMixedPair(release);
+  }, 900_000);
+
+  it('fail over both ways', () => expectLosslessFailovers(release));
+
+  // Release 0.6.0 has no resync.
+  if (release !== '0.6.0')
+    it("copy each other's connections, and exchange drains", async () => {
+      const held = startLongLivedConnections(lab(), URL, { connections: CONNECTIONS, freshSource: true });
+      try {
+        await held.until(({ held: open }) => open.length === CONNECTIONS, 30_000);
+        for (const [master, backup] of [
+          ['lb1', 'lb2'],
+          ['lb2', 'lb1'],
+        ] as const) {
+          const ask = (request: string) =>
+            sh(lab(), backup, `curl -sSf --unix-socket /run/lvs-agent/control.sock ${request}`);
+          const readState = async () => JSON.parse(await ask('http://agent/v1/state'));
+          await ask('-X POST http://agent/v1/resync');
+          await expect.poll(readState, { timeout: 30_000 }).toMatchObject({ resync: [{ state: 'complete' }] });
+          expect((await readState()).resync[0].copied).toBeGreaterThanOrEqual(CONNECTIONS);
+          await sh(lab(), master, 'lvs-agent ctl drain web1');
+          await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [{ realserver: 'web1' }] });
+          await sh(lab(), master, 'lvs-agent ctl undrain web1');
+          await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [] });
+          await succeed('failover', '--to', backup);
+        }
+      } finally {
+        expect.soft((await held.stop()).cutConnections).toBe(0);
+      }
+    });
+
+  it('keep drains, blocks and the history when the MASTER is upgraded without a restart of lvs-vrrp', async () => {
+    await sendRequests(lab(), URL, 6);
+    expect(await succeed('drain', 'web1', '--wait', '--timeout', '30s')).toMatchObject({
+      realservers: [{ outcome: 'empty', rules: [{ rule: 'sockets' }] }],
+    });
+    await succeed('block', CLIENT, '--force');
+    const before = await readStored();
+    expect(before).toMatchObject({
+      directors: Array(2).fill([[{ realserver: 'web1' }], [{ network: CLIENT }]]),
+      history: [{ id: '2' }, { id: '1' }],
+    });
+    await upgradeMaster();
+    expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+    expect(await readStored()).toMatchObject(before);
+    expect(await succeed('status')).toMatchObject({ alarms: [] });
+  });
+
+  it('roll back to a generation of the old release, and keep the drain and the block', async () => {
+    await withoutFailedRequests(lab(), [URL], () => succeed('rollback', '1', '--yes'));
+    expect(await sh(lab(), 'lb1', 'ipvsadm -Sn')).toMatch(/21:80 -g -w 0\n.*22:80 -g -w 5/);
+    expect(await sendRequests(lab(), URL, 3, 500)).toEqual({ timeout: 3 });
+  });
 });
 
-it('a pair of release 0.17.0 and this release fails over both ways', async () => {
-  await succeed('destroy', '--yes');
-  await installMixedPair('0.17.0');
-  await expectLosslessFailovers('0.17.0');
-}, 900_000);
-
-it("release 0.17.0 and this release copy each other's connections, and exchange drains", async () => {
-  const held = startLongLivedConnections(lab(), URL, { connections: CONNECTIONS, freshSource: true });
-  try {
-    await held.until(({ held: open }) => open.length === CONNECTIONS, 30_000);
-    for (const [master, backup] of [
-      ['lb1', 'lb2'],
-      ['lb2', 'lb1'],
-    ] as const) {
-      const ask = (request: string) =>
-        sh(lab(), backup, `curl -sSf --unix-socket /run/lvs-agent/control.sock ${request}`);
-      const readState = async () => JSON.parse(await ask('http://agent/v1/state'));
-      await ask('-X POST http://agent/v1/resync');
-      await expect.poll(readState, { timeout: 30_000 }).toMatchObject({ resync: [{ state: 'complete' }] });
-      expect((await readState()).resync[0].copied).toBeGreaterThanOrEqual(CONNECTIONS);
-      await sh(lab(), master, 'lvs-agent ctl drain web1');
-      await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [{ realserver: 'web1' }] });
-      await sh(lab(), master, 'lvs-agent ctl undrain web1');
-      await expect.poll(readState, { timeout: 10_000 }).toMatchObject({ overrides: [] });
-      await succeed('failover', '--to', backup);
-    }
-  } finally {
-    expect.soft((await held.stop()).cutConnections).toBe(0);
-  }
-});
-
-it('the MASTER of release 0.17.0 is upgraded without a restart of lvs-vrrp', async () => {
-  await upgradeMaster();
-  expect(await readPlan()).toEqual({ exitCode: 0, isPostponed: false });
+it('the playbook upgrades only the supervisor if the VRRP process has not changed', async () => {
+  await succeed('apply', '--yes');
+  const program = join(await buildNextVersion(['agent.mjs']), 'bin/lvsctl');
+  const playbook = join(import.meta.dirname, '../../playbooks/rolling-agent-upgrade.yaml');
+  const readPids = () => Promise.all([findVrrpPid(lab(), 'lb1'), findVrrpPid(lab(), 'lb2')]);
+  const readReleases = async () => (await succeed('status')).directors.map(({ state }) => state.release);
+  const [pids, [release]] = [await readPids(), await readReleases()];
+  await withoutFailedRequests(lab(), [URL], () => runProgram(program, 'play', playbook));
+  expect(await readReleases()).not.toContain(release);
+  expect([await readPids(), await findVipOwners(lab(), VIP)]).toEqual([pids, ['lb1']]);
 });

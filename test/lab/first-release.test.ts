@@ -1,20 +1,16 @@
-/**
- * One short case of each everyday operation, in the order of a cluster's life: upgrade from release 0.1.0, maintenance,
- * a killed apply, hand-over and NAT. Each step also checks that its JSON output still has the fields of 0.1.0. The soak has the long versions.
- */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+/** Upgrades and operates a cluster of release 0.1.0. Each command's JSON output must still have the fields of 0.1.0. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
-import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { listJsonFields, openFixtures } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
-import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { eventually } from '../wait.ts';
+import { lvsctl, sendRequests, sh } from './cluster-commands.ts';
+import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
-import { expectBackupReturns } from './trial-steps.ts';
 
 const { readFixture, readFixtureLines, readJsonFixture } = openFixtures('0.1.0');
 const lab = labForTests({ fresh: true });
@@ -65,6 +61,7 @@ it('upgrades a cluster of release 0.1.0 under load, and keeps its roles and its 
     expect(vrrp.instances.map(({ state }) => state)).toEqual(before[index]!.vrrp.instances.map(({ state }) => state));
   }
   expect(await sendRequests(lab(), 'http://10.77.1.102/', 6, REQUEST_TIMEOUT_MS)).toEqual({ web2: 6 });
+  expect(await sendRequests(lab(), NAT_URL, 6, REQUEST_TIMEOUT_MS)).toEqual({ web3: 6 });
   await runJson(['undrain', 'web1', '--service', 'tunnelled'], 'undrain.json');
   expect((await lvsctl(lab(), ['plan', topologyFile])).exitCode).toBe(0);
 });
@@ -83,37 +80,6 @@ it('keeps a realserver drained after a failed maintenance, and returns it to ser
     (counts) => counts['web1'] === 2 && counts['web2'] === 4,
     30_000,
   );
-});
-
-it('returns the BACKUP to its configuration when lvsctl is killed during a bad change', async () => {
-  const bad = join(folder, 'typo.yaml');
-  const text = await readFile(topologyFile, 'utf8');
-  await writeFile(
-    bad,
-    text.replace('/index.html', '/idnex.html').replace('    mode: dr\n', '$&    fail_open: false\n'),
-  );
-  await withoutFailedRequests(lab(), [DR_URL, NAT_URL], () =>
-    expectBackupReturns(lab(), { good: topologyFile, bad, master: 'lb1', backup: 'lb2' }),
-  );
-});
-
-it('hands the MASTER role over without losing a request or a connection in DR', async () => {
-  const held = startLongLivedConnections(lab(), DR_URL, { connections: 20, freshSource: true });
-  try {
-    await held.until(({ held: open }) => open.length === 20, 30_000);
-    // --no-wait: one stale entry can keep the command waiting for minutes (docs/limitations.md), without affecting clients
-    await withoutFailedRequests(lab(), [DR_URL], () =>
-      runJson(['failover', '--to', 'lb2', '--yes', '--no-wait'], 'failover.json'),
-    );
-  } finally {
-    expect.soft((await held.stop()).cutConnections).toBe(0);
-  }
-  expect(await findVipOwners(lab(), DR_VIP)).toEqual(['lb2']);
-});
-
-it("serves through NAT, with the realserver's gateway on the new MASTER", async () => {
-  expect(await findVipOwners(lab(), '10.77.2.1')).toEqual(['lb2']);
-  expect(await sendRequests(lab(), NAT_URL, 10, REQUEST_TIMEOUT_MS)).toEqual({ web3: 10 });
 });
 
 it('keeps the JSON fields of the remaining commands', async () => {

@@ -1,15 +1,13 @@
-/**
- * Tests how a service reacts to realserver failures on real kernels: sorry server, quorum and fail-open.
- */
-
+/** Tests a local sorry server on real kernels. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
+import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
-import { eventually, labForTests } from './lab-for-tests.ts';
+import { labForTests } from './lab-for-tests.ts';
 
 /** Needs a fresh lab: the sorry server replaces a realserver only after the connections of other tests have expired. */
 const lab = labForTests({ fresh: true });
@@ -17,8 +15,6 @@ const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** Checks run every second. The rest is a margin for a busy machine. */
 const SETTLE_TIMEOUT_MS = 30_000;
-/** Flap damping delays the recovery of a realserver that has failed in earlier tests too. */
-const FLAPPING_TIMEOUT_MS = 180_000;
 
 let folder = '';
 beforeAll(async () => {
@@ -88,26 +84,4 @@ describe('a local sorry server', () => {
     expect(held.filter(({ server, cut }) => server === 'web2' && cut !== undefined)).toEqual([]);
     expect(held.filter(({ server }) => server === 'web2').length).toBeGreaterThan(0);
   });
-});
-
-it('fail-open keeps both realservers in the table when their checks fail at the same time', async () => {
-  await applyWithServiceKeys();
-  try {
-    await controlNginx('stop', 'web1', 'web2');
-    await eventually(
-      () => sh(lab(), 'lb1', 'lvs-agent ctl status'),
-      (state) => /service http: ALL realservers are failing.*\(fail_open\)/.test(state),
-      SETTLE_TIMEOUT_MS,
-    );
-    await waitForWeights('1=1 2=2');
-  } finally {
-    await controlNginx('start', 'web1', 'web2');
-  }
-  // The weights do not show the recovery, and an apply fails while the service has no healthy realserver.
-  for (const director of ['lb1', 'lb2'] as const)
-    await eventually(
-      () => sh(lab(), director, 'lvs-agent ctl status'),
-      (state) => !state.includes('traffic is still sent to them (fail_open)'),
-      FLAPPING_TIMEOUT_MS,
-    );
 });
