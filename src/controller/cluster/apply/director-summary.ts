@@ -3,6 +3,7 @@
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { isRead, isUnread } from '../../../model/status/director-view.ts';
 import { formatRunningTrial, TRIAL_LIMIT_MS } from '../../../model/status/trial.ts';
+import { buildHostContext } from '../plan/plan.ts';
 import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
 import type { HostRun, Run } from './execute-host-commands.ts';
 import { setAgentState } from './trials.ts';
@@ -32,8 +33,11 @@ function describeDirector({ shared }: Run, view: DirectorView, host: HostRun | u
   const [trial] = formatRunningTrial(state);
   if (trial !== undefined) return `${director}: ${trial}`;
   if (state.config.hash === '') return `${director} has no configuration`;
-  const verb = state.config.hash === shared.configHash ? 'has' : 'does not have';
-  return `${director} runs generation ${state.config.generation}, which ${verb} this change`;
+  const runs = `${director} runs generation ${state.config.generation}`;
+  if (state.config.hash !== shared.configHash) return `${runs}, which does not have this change`;
+  const release = host === undefined ? null : buildHostContext(host.facts, shared).release;
+  if (release === null || state.release === release) return `${runs}, which has this change`;
+  return `${runs}, which matches the topology, but still with its earlier agent`;
 }
 
 function describeUnread(generation: number, host: HostRun | undefined): string {

@@ -61,7 +61,8 @@ export function buildInstallSteps(agent: AgentFacts, { hash, node, vrrpParts }: 
  * the next boot. Without arguments, a C program exits with its code for wrong usage. LD_BIND_NOW makes the loader look
  * up every symbol at once, and SELinux may forbid Node's JIT compiler.
  */
-const START_TEST = `export LD_BIND_NOW=1
+const START_TEST = `cd "$0" || exit
+export LD_BIND_NOW=1
 try() {
   name=$1 wanted=$2; shift 2
   said=$("$@" 2>&1 </dev/null); code=$?
@@ -69,10 +70,10 @@ try() {
   echo "$name exited with code $code: $(echo "$said" | grep -m 1 '^[A-Za-z]*Error' || echo "$said" | head -n 1)" >&2
   rm -rf "$0"; exit 1
 }
-try twin 5 "$0/twin"
-try stdio 5 "$0/stdio"
-try lvs-run 125 "$0/lvs-run"
-for f in vrrp.mjs agent.mjs; do try "node $f" 0 "$0/node" --jitless "$0/$f" --start-test; done`;
+try twin 5 ./twin
+try stdio 5 ./stdio
+try lvs-run 125 ./lvs-run
+for f in vrrp.mjs agent.mjs; do try "node $f" 0 ./node --jitless $f --start-test; done`;
 
 /** Generous, for a director under emulation. */
 const START_TEST_SECONDS = 180;

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
+import { summarizeDirectors } from '../../../../src/controller/cluster/apply/director-summary.ts';
 import { convergeHost } from '../../../../src/controller/cluster/apply/execute-host-commands.ts';
 import type { RunEvent } from '../../../../src/controller/cluster/progress-event.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
@@ -10,12 +11,29 @@ import { SimulatedCluster } from '../simulated-cluster.ts';
 
 const NAMES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master'] as const;
 
-// These tests apply whole clusters many times, which takes seconds on a busy machine.
-describe('apply', { timeout: 60_000 }, () => {
+describe('apply', () => {
   it.each(NAMES)('sets up %s on fresh hosts, after which the plan is empty', async (name) => {
     const cluster = new SimulatedCluster();
     expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');
     expect(await cluster.pendingChanges(loadExampleTopology(name))).toEqual([]);
+  });
+
+  it.each(['lb1', 'lb2'])('upgrades no director if the new agent cannot start on %s, and says so', async (name) => {
+    const [cluster, config] = [new SimulatedCluster(), loadExampleTopology('dr')];
+    await cluster.apply(config);
+    const directors = [cluster.host('lb1'), cluster.host('lb2')];
+    for (const host of directors)
+      Object.assign(host, { releases: new Set(['aa']), current: 'aa', state: { ...host.state, release: 'aa' } });
+    cluster.host(name).failing = 'start test';
+    const { ended, hosts } = await cluster.apply(config);
+    expect([ended, ...directors.map(({ current }) => current)]).toEqual(['failed', 'aa', 'aa']);
+    expect(hosts.flatMap(({ failure }) => failure ?? [])).toMatchObject([
+      { host: name, message: expect.stringContaining('the new agent cannot run on this director') },
+    ]);
+    const run = await cluster.runs(config);
+    expect(await summarizeDirectors(run, cluster.verifier(config, run.hosts).access)).toMatchObject(
+      Array(2).fill({ text: expect.stringContaining('still with its earlier agent') }),
+    );
   });
 
   it('names the action in each progress line', async () => {
