@@ -49,7 +49,7 @@ function createPair({ onTestFinished }: TestContext, settings: PairSettings) {
 
 const AH = { vips: ['10.9.0.100'], password: 'more-than-8-bytes' };
 
-describe.concurrent('with a real keepalived', { timeout: 90_000 }, () => {
+describe.concurrent('with a real keepalived', () => {
   it.for([
     { title: 'AH over multicast', transport: 'multicast', ...AH },
     { title: 'AH from a virtual MAC', transport: 'multicast', hasVirtualMac: true, ...AH },

@@ -162,7 +162,7 @@ describe('an intruder on the segment', () => {
   });
 });
 
-describe.runIf(inject('soak'))('advertisements with an old timestamp', { timeout: 90_000 }, () => {
+describe.runIf(inject('soak'))('advertisements with an old timestamp', () => {
   it.each([
     ['IPv4', {}],
     ['IPv6', instance6()],

@@ -46,7 +46,7 @@ it.each<[string, Partial<PairOptions>]>([
   await expect.poll(() => pair.countTransitions(), WAIT).toBe(6 * COUNT);
 });
 
-it('raises no overload alarm for a hand-over of 250 virtual MACs', { timeout: 120_000 }, async () => {
+it('raises no overload alarm for a hand-over of 250 virtual MACs', async () => {
   const { a } = await start({ instances: 250, keys: (index) => `virtual_mac: { enabled: true, name: vm${index} }` });
   for (const instance of names.slice(0, 250)) a.send({ type: 'yield', instance });
   const countUp = (host: 'a' | 'b') => pair.ip(host, '-o link show up').match(/ vm\d+@/g)?.length ?? 0;

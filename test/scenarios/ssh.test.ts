@@ -347,7 +347,7 @@ describe('proxies and jump hosts', () => {
     await expect.poll(() => existsSync(`/proc/${pid()}`)).toBe(false);
   });
 
-  it('fails immediately when the ProxyCommand exits during a script', { timeout: 20_000 }, async () => {
+  it('fails immediately when the ProxyCommand exits during a script', async () => {
     const mark = join(folder, 'socat.pid');
     const proxyCommand = `sh -c 'echo $$ >${mark}; exec socat - TCP:127.0.0.1:${sshd.port}'`;
     await withConnection(hostWith({ proxyCommand }), async (connection) => {

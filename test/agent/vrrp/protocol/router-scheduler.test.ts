@@ -26,7 +26,7 @@ const lostAddress: RouterEvent = {
 };
 const extras = fc.array(fc.option(fc.oneof(claim, fc.constant(lostAddress)), { freq: 2 }), { maxLength: 60 });
 
-describe('the scheduler', { timeout: 120_000 }, () => {
+describe('the scheduler', () => {
   it('gives the same effects, state and deadlines as stepping all instances, and its events replay exactly', () => {
     const check = ([found, steps], more, probes) => {
       const scheduler = new RouterScheduler(0);

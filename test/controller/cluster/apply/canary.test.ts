@@ -59,7 +59,7 @@ async function startCluster(topology = SHOP, dead: readonly string[] = [], sysct
 const getFailures = ({ hosts }: Awaited<ReturnType<SimulatedCluster['apply']>>) =>
   hosts.flatMap(({ failure }) => failure ?? []);
 
-describe('a change that breaks a check', { timeout: 60_000 }, () => {
+describe('a change that breaks a check', () => {
   it('is undone on the BACKUP with its old generation, and never reaches the MASTER', async () => {
     const { cluster, lb2, apply, before } = await startCluster();
     const result = await apply(TYPO);
@@ -124,7 +124,7 @@ describe('a change that breaks a check', { timeout: 60_000 }, () => {
   });
 });
 
-describe('a trial', { timeout: 60_000 }, () => {
+describe('a trial', () => {
   /** Calls `action` when the director has the new configuration, just before its verification. */
   const onVerifying = (name, action) => ({
     emit: ({ host, what }) => host === name && what === 'verifying the director' && action(),
@@ -264,7 +264,7 @@ it('removes nothing from a realserver while a director lacks the change', async 
   expect(events.at(-1).message).toContain('the old settings stay on web2, because lb1, lb2 may still need them');
 });
 
-describe('a BACKUP whose checks are coming up', { timeout: 60_000 }, () => {
+describe('a BACKUP whose checks are coming up', () => {
   /** Makes checks that pass count as down, until the state has been read that many times. */
   function delayRise(host, reads, realservers = ['web1', 'web2']) {
     const rising = host.state.checks.filter(
@@ -324,7 +324,7 @@ describe('a BACKUP whose checks are coming up', { timeout: 60_000 }, () => {
   });
 });
 
-describe('the verification of an apply', { timeout: 60_000 }, () => {
+describe('the verification of an apply', () => {
   it('undoes a change after which a path fails, such as a wrong RIP', async () => {
     const { cluster, running, apply } = await startCluster();
     const finding = { code: 'path.probe_failed', instance: null, service: 'http', realserver: 'web2', hints: [] };
@@ -408,7 +408,7 @@ describe('the verification of an apply', { timeout: 60_000 }, () => {
   });
 });
 
-describe('an agent that lvsctl may not replace', { timeout: 60_000 }, () => {
+describe('an agent that lvsctl may not replace', () => {
   const describeAgents = async (change: object) => {
     const { cluster, lb1 } = await startCluster();
     Object.assign(lb1.state!, change);
