@@ -1,4 +1,4 @@
-/** What only the soak runs, and how it is divided into shards. docs/measurements.md has the time of each shard. */
+/** What only the soak runs, and how it is divided into shards. */
 
 /** The only lab file of `npm test`. */
 export const STORY = 'story';
@@ -39,7 +39,16 @@ export const SOAK_ONLY = {
  * with similar clusters share a lab.
  */
 export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs: readonly string[] }[] = [
-  { steps: ['unit', 'netns'], labs: ['machines faults lifetime kernel-ipvs', 'installation', 'manual'] },
+  {
+    steps: ['unit', 'netns'],
+    labs: [
+      'machines faults lifetime kernel-ipvs',
+      'installation',
+      'manual',
+      'keepalived-differential',
+      'keepalived-generated',
+    ],
+  },
   { steps: ['scenarios'], labs: ['ansible playbooks', 'patch-playbooks', 'maintain-local', 'maintain', 'scripts'] },
   {
     steps: [],
@@ -119,15 +128,7 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
   },
   {
     steps: ['benchmarks'],
-    labs: [
-      'many-instances',
-      'many-services',
-      'many-connections',
-      'migrate',
-      'classic-migrations',
-      'keepalived-differential',
-      'keepalived-generated',
-    ],
+    labs: ['many-instances', 'many-services', 'many-connections', 'migrate', 'classic-migrations'],
   },
 ];
 

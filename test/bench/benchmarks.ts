@@ -1,5 +1,5 @@
 /**
- * All benchmarks. `smallest` has the options that only show, in about a minute, that a benchmark still works.
+ * All benchmarks. `smallest` has the options that only show, in a minute or two, that a benchmark still works.
  * With `takesRelease`, it can measure an earlier release instead of this tree.
  */
 export const BENCHMARKS = {
@@ -68,7 +68,7 @@ export const BENCHMARKS = {
   },
   'scale-out': {
     load: async () => (await import('./scale-out/scale-out.ts')).benchScaleOut,
-    smallest: '--changes 1',
+    smallest: '--changes 1 --peer 0',
   },
   size: {
     load: async () => (await import('./size/size.ts')).benchSize,

@@ -28,10 +28,11 @@ const SYNC_DELAY_MS = 3_000;
 const WEIGHTS = { 21: 1, 22: 2, 23: 1 };
 
 const CHANGES = { none: 'no change', drain: 'web3 drained', add: 'web1 added' };
-const DEFAULTS = { changes: 3 };
-const USAGE = `npm run bench -- scale-out [--changes N]
+const DEFAULTS = { changes: 3, peer: 1 };
+const USAGE = `npm run bench -- scale-out [--changes N] [--peer 0]
 Counts the connections that a crash and a join of a director lose, beside plain mh.
-  --changes  runs only the first N of: ${Object.values(CHANGES).join(', ')} (default ${DEFAULTS.changes})`;
+  --changes  runs only the first N of: ${Object.values(CHANGES).join(', ')} (default ${DEFAULTS.changes})
+  --peer     0 skips plain mh`;
 
 async function runLvsctl(lab, ...args) {
   const { exitCode, stdout, stderr } = await lvsctl(lab, args);
@@ -141,8 +142,10 @@ export async function benchScaleOut(args: readonly string[]) {
     await runLvsctl(lab, 'apply', topologyPath('bgp'), '--yes');
     const results = [];
     for (const change of changes) results.push(await measure(lab, createManagedSite(lab), change));
-    const plain = await createPlainSite(lab);
-    for (const change of changes) await measure(lab, plain, change);
+    if (numbers.peer > 0) {
+      const plain = await createPlainSite(lab);
+      for (const change of changes) await measure(lab, plain, change);
+    }
     const isGapShort = results.every(({ gapMs }) => gapMs <= BFD_DETECTION_MS + 100);
     reportPromise(
       'no connection is lost',
