@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import headless from '@xterm/headless';
 import { render } from 'ink';
 import { createElement } from 'react';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { App } from '../../../../src/controller/tui/components/app.tsx';
 import { createTheme } from '../../../../src/controller/tui/layout/theme.ts';
 import { isTooSmall, renderScreen, type Size } from '../../../../src/controller/tui/screen/screen.ts';
@@ -117,7 +117,8 @@ it('renders correctly after each of 20 resizes, with wide characters in the clus
       state: createAgentState('lb1', { services: 20 - second, realservers: 3 }, second + 2),
     });
     if (isTooSmall(size)) continue;
-    await expect.poll(() => screen.lines(), { timeout: 20_000 }).toEqual(getExpectedLines(store, size));
+    // The store adds an update to its graphs in a timer, so the expected screen can still change.
+    await vi.waitFor(() => expect(screen.lines()).toEqual(getExpectedLines(store, size)), 20_000);
   }
 });
 
