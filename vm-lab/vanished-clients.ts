@@ -1,17 +1,9 @@
 /** Simulates clients that disappear without closing their connections, like a phone that loses its signal. */
-import { run, runScript } from './exec.ts';
-import type { Machine } from './hosts-and-addresses.ts';
+import { run } from './exec.ts';
 import type { Lab } from './open-running-lab.ts';
 import { startLongLivedConnections } from './traffic.ts';
 
 const CONNECTIONS = 6;
-
-/** Makes nginx close idle connections after 5 s. The lab's own setting of an hour suits the failover tests. */
-export async function shortenKeepAlive(lab: Lab, machines: readonly Machine[]): Promise<void> {
-  const script =
-    "sed -i 's/keepalive_timeout .*/keepalive_timeout 5s;/' /etc/nginx/conf.d/lab.conf; systemctl reload nginx";
-  await Promise.all(machines.map((machine) => runScript(lab, machine, script)));
-}
 
 /**
  * Opens six keep-alive connections to each URL from an extra client address, and then deletes that address.

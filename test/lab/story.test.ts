@@ -5,7 +5,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
-import { leaveVanishedClients, shortenKeepAlive } from '../../vm-lab/vanished-clients.ts';
+import { leaveVanishedClients } from '../../vm-lab/vanished-clients.ts';
 import { listJsonFields, openFixtures } from '../compatibility/released.ts';
 import { findArpResponders, findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { enableFarClients, startFarRequests } from './far-client.ts';
@@ -19,6 +19,7 @@ const VIPS = { dr: '10.77.1.100', nat: '10.77.1.101', tun: '10.77.1.102' };
 const URLS = { dr: `http://${VIPS.dr}/`, nat: `http://${VIPS.nat}/`, tun: `http://${VIPS.tun}/` };
 const WAIT = { timeout: 60_000, interval: 500 };
 const IDLE_CONNECTIONS = 6;
+const ALL_VANISHED = Array(6).fill(expect.stringContaining('ESTABLISHED'));
 const NONE_LOST = { dr: 0, nat: 0, tun: 0 };
 
 let hasFailed = false;
@@ -55,6 +56,9 @@ async function expectOnlyArpAnswerFrom(director) {
   expect(answers).toEqual(Array(3).fill([getMacAddress(director, 'front')]));
 }
 
+const listVanished = async () =>
+  (await sh(lab(), 'lb1', "ipvsadm -Lnc | grep '10.77.1.199:.* 10.77.1.100:'")).split('\n');
+
 it('deploys DR, NAT and TUN on new hosts, and then has nothing to change', async () => {
   await enableFarClients(lab(), MACHINES);
   expectReleasedFields(await run(0, 'apply', '--yes'), 'apply');
@@ -88,9 +92,10 @@ it('keeps idle connections through a power loss of the MASTER, its boot and the 
 });
 
 it('takes a failed realserver out of service, and doctor names the cause', async () => {
-  // These clients are for the maintenance. nginx closes their connections meanwhile.
-  await shortenKeepAlive(lab(), ['web1', 'web2']);
+  // These clients are for the maintenance. A reload closes their connections, as a keep-alive timeout would.
   await leaveVanishedClients(lab(), [URLS.dr, URLS.nat]);
+  expect(await listVanished()).toEqual(ALL_VANISHED);
+  await sh(lab(), 'web2', 'systemctl reload nginx');
   await sh(lab(), 'web1', 'systemctl stop nginx');
   const countWithoutWeight = () => sh(lab(), 'lb1', "ipvsadm -Sn | grep -c '10.77.2.21:80 .* -w 0' || :");
   await expect.poll(countWithoutWeight, WAIT).toBe('3');
@@ -112,6 +117,6 @@ it('maintains both realservers without a failed request, although clients have v
   expect(hosts).toMatchObject([{ drain }, { drain }]);
   for (const host of ['web1', 'web2'] as const) await sh(lab(), host, 'test -e /run/maintained');
   // With DR, the MASTER has not seen nginx close the six connections.
-  expect(await sh(lab(), 'lb1', "ipvsadm -Lnc | grep -c 'ESTABLISHED *10.77.1.199:.* 10.77.1.100:'")).toBe('6');
+  expect(await listVanished()).toEqual(ALL_VANISHED);
   await expectAnswers({ web1: 2, web2: 4 });
 });
