@@ -1,4 +1,5 @@
-import { existsSync, globSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from './bench/benchmarks.ts';
 import { planRun } from './run-plan.ts';
@@ -14,6 +15,17 @@ it('the eight shards together run every kind of test, every lab file and every b
   const shards = [1, 2, 3, 4, 5, 6, 7, 8].map((shard) => listJobs('--soak', `--shard=${shard}/8`));
   expect(shards.flatMap(listWork).sort()).toEqual(all);
   expect(listWork(listJobs('--soak')).sort()).toEqual(all);
+});
+
+it('a lab file applies each example topology except full.yaml', () => {
+  const text = globSync('test/lab/*.test.ts')
+    .map((file) => readFileSync(file, 'utf8'))
+    .join();
+  const applied = [
+    ...text.matchAll(/(?:topologyPath\(|DefaultTiming\(|setUpRecipe\(|apply\(lab\(\), |'apply', |name: )'([\w-]+)'/g),
+  ].map(([, name]) => name);
+  const examples = globSync('inventory/topologies/*.yaml').map((file) => basename(file, '.yaml'));
+  expect(examples.filter((name) => !applied.includes(name))).toEqual(['full']);
 });
 
 it('the files that are kept for the soak exist', () => {

@@ -73,7 +73,6 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
     steps: [],
     labs: [
       'topologies',
-      'examples-under-load',
       'tunnels connection-table',
       'ipv6',
       'protocols',

@@ -6,6 +6,7 @@ import { expect } from 'vitest';
 import type { Host } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { type CommandResult, lvsctl, sh, topologyPath } from './cluster-commands.ts';
+import { withoutFailedRequests } from './steady-load.ts';
 
 export const DIRECTORS = ['lb1', 'lb2'] as const;
 export const WEBS = ['web1', 'web2'] as const;
@@ -47,6 +48,12 @@ export function applyEdited(lab: Lab, example: string, edit: (text: string) => s
     expect(requireSuccess(await lvsctl(lab, ['plan', path]))).not.toMatch(/^\s+[+~-] /m);
     return printed;
   });
+}
+
+/** Requires that `doctor` raises no false alarm about an example while clients use it. */
+export async function expectHealthyUnderLoad(lab: Lab, example: string, vip: string): Promise<void> {
+  const report = await withoutFailedRequests(lab, [`http://${vip}/`], () => runCommand(lab, 'doctor', example));
+  expect(report).not.toContain('handshake');
 }
 
 /** Moves all VIPs to a director, and returns what the command has printed. */

@@ -2,6 +2,7 @@
  * Applies the example topologies for an external gateway, masquerading, FTP and source NAT one after the other. Each
  * must serve real traffic before and after a failover, and must remove what the previous one has set up.
  */
+
 import { execa } from 'execa';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { buildHostCommand } from '../../vm-lab/exec.ts';
@@ -13,6 +14,7 @@ import {
   buildServerScript,
   DIRECTORS,
   downloadByFtp,
+  expectHealthyUnderLoad,
   failOver,
   listAgentRules,
   listServiceRules,
@@ -65,6 +67,7 @@ it('an external gateway fails the verification until the replies return through 
   expect(await sh(lab(), 'web1', 'ip rule; ip route')).toBe(routes);
   expect(await request()).toEqual(BALANCED);
 
+  await expectHealthyUnderLoad(lab(), 'external-gateway', VIP);
   await failOver(lab(), 'external-gateway', 'lb2');
   expect(await request()).toEqual(BALANCED);
 });
@@ -93,6 +96,7 @@ it('masqueraded connections of a realserver come from the VIP', async () => {
   expect(await runCommand(lab(), 'apply', 'masquerade', '--yes')).toContain('only new connections work');
   expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
 
+  await expectHealthyUnderLoad(lab(), 'masquerade', VIP);
   expect(await failOver(lab(), 'masquerade', 'lb1')).toContain('masqueraded connections of web1, web2 do not survive');
   expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
 });
@@ -108,6 +112,7 @@ it('passive and active FTP work through NAT, and the passive answer names the VI
   expect(await listServiceRules(lab(), 'lb1')).toBe('');
   await expectDownloads();
 
+  await expectHealthyUnderLoad(lab(), 'ftp-nat', VIP);
   await failOver(lab(), 'ftp-nat', 'lb2');
   await expectDownloads();
 });
@@ -149,6 +154,7 @@ it('source NAT serves clients although the realservers have no route through the
   expect(await request()).toEqual(BALANCED);
   expect(await sh(lab(), 'web1', 'ip rule')).not.toContain('19542');
 
+  await expectHealthyUnderLoad(lab(), 'source-nat', VIP);
   expect(await failOver(lab(), 'source-nat', 'lb2')).toContain('do not survive the failover');
   expect(await request()).toEqual(BALANCED);
 });

@@ -1,4 +1,5 @@
 /** Tests a cluster whose directors have different scripts and realservers. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { expectHealthyUnderLoad } from './layout-commands.ts';
 
 const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const TOPOLOGY = topologyPath('per-director');
@@ -38,7 +40,7 @@ describe('values per director', () => {
   it('is reported as healthy and unchanged', async () => {
     expect(await expectExitCode(0, 'plan')).toContain('Nothing to change');
     console.log(await expectExitCode(0, 'status'));
-    console.log(await expectExitCode(0, 'doctor'));
+    await expectHealthyUnderLoad(lab(), 'per-director', VIP);
   });
 
   it("refuses to drain a director's last realserver", async () => {

@@ -2,6 +2,7 @@
  * Applies the example topologies for port ranges, FTP with direct routing and an external mark. Each must serve real
  * traffic before and after a failover.
  */
+
 import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { startSequentialRequests } from '../../vm-lab/traffic.ts';
 import { lvsctl, sendRequests, sh } from './cluster-commands.ts';
@@ -11,6 +12,7 @@ import {
   buildServerScript,
   DIRECTORS,
   downloadByFtp,
+  expectHealthyUnderLoad,
   failOver,
   listServiceRules,
   printDiagnostics,
@@ -58,6 +60,7 @@ it('a port range serves its first and last port with one rule, and no port beyon
   await runOnAll(lab(), WEBS, buildUdpEchoScript(VIP, [30_500]));
   expect((await listServiceRules(lab(), 'lb1')).match(/--dport 30000:30999 -j MARK/g)).toHaveLength(2);
   expect([await request(`${VIP}:30000`), await request(`${VIP}:30999`)]).toEqual([BALANCED, BALANCED]);
+  await expectHealthyUnderLoad(lab(), 'port-range', VIP);
   expect(await request(`${VIP}:31000`)).not.toHaveProperty('web1');
   await expect.poll(() => sendDatagrams(30_500), { timeout: 20_000 }).toEqual(['web1', 'web1', 'web2', 'web2']);
 });
@@ -94,6 +97,7 @@ it('FTP with direct routing works in passive and active mode', async () => {
   await startFtpServers(lab(), 21);
   await runCommand(lab(), 'apply', 'ftp-dr', '--yes');
   await expectDownloads();
+  expect(await runCommand(lab(), 'doctor', 'ftp-dr')).not.toContain('handshake');
   await failOver(lab(), 'ftp-dr', 'lb1');
   await expectDownloads();
 });
@@ -106,6 +110,7 @@ it('a service on an external mark gets no rule from lvsctl, and serves the packe
   const rule = `iptables-legacy -t mangle -A PREROUTING -d ${VIP} -p tcp --dport 80 -j MARK --set-mark 5`;
   await runOnAll(lab(), DIRECTORS, rule);
   expect(await request(VIP)).toEqual(BALANCED);
+  await expectHealthyUnderLoad(lab(), 'external-mark', VIP);
   expect(await failOver(lab(), 'external-mark', 'lb2')).not.toContain('no firewall rule');
   expect(await request(VIP)).toEqual(BALANCED);
 });

@@ -1,9 +1,3 @@
-/**
- * Applies every example topology for the lab in sequence on the same hosts, so each must also remove what the previous
- * one left. Each must serve real traffic and give an empty second plan.
- */
-import { readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
@@ -20,7 +14,7 @@ interface Case {
   readonly owners: Readonly<Record<string, Machine>>;
 }
 
-/** The NAT topologies are together, because an apply that removes a NAT service can wait two minutes for its entries. */
+/** The NAT topologies come last, because an apply that removes a NAT service can wait two minutes for its entries. */
 const CASES: readonly Case[] = [
   {
     name: 'dual-master',
@@ -45,7 +39,6 @@ const CASES: readonly Case[] = [
     traffic: { 'http://10.77.1.106/': { web1: 20, web2: 20 } },
     owners: { '10.77.1.106': 'lb1', '10.77.2.2': 'lb1' },
   },
-  { name: 'dr', traffic: { 'http://10.77.1.100/': { web1: 13, web2: 27 } }, owners: { '10.77.1.100': 'lb1' } },
 ];
 
 /** Together, these have everything that a boot must restore: VIPs on lo, tunnels, marks, return routes and static VIPs. */
@@ -82,22 +75,6 @@ function matchesDistribution(
 }
 
 describe('topologies in the lab', () => {
-  it('has a case for every example except full.yaml and those that have their own test file', () => {
-    const elsewhere = readdirSync(import.meta.dirname)
-      .filter((file) => file.endsWith('.test.ts') && file !== 'topologies.test.ts')
-      .map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'))
-      .join();
-    // The name alone is not enough, because `'full'` is also a value of other settings.
-    const isAppliedElsewhere = (name: string): boolean =>
-      [`topologyPath('${name}')`, `apply(lab(), '${name}'`, `'apply', '${name}'`, `describe('${name}'`].some((use) =>
-        elsewhere.includes(use),
-      );
-    const untested = readdirSync(dirname(topologyPath('dr')))
-      .map((file) => basename(file, '.yaml'))
-      .filter((name) => !CASES.some((known) => known.name === name) && !isAppliedElsewhere(name));
-    expect(untested).toEqual(['full']);
-  });
-
   describe.each(CASES)('$name', ({ name, traffic, owners }) => {
     it('applies, and a second plan has nothing to change', async () => {
       await apply(lab(), name);

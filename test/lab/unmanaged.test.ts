@@ -1,4 +1,5 @@
 /** Tests the layouts in which something else manages a realserver or a VIP. The test plays the part of that owner. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -12,6 +13,7 @@ import { LVSCTL } from '../scenarios/lvsctl-process.ts';
 import { eventually } from '../wait.ts';
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { expectHealthyUnderLoad } from './layout-commands.ts';
 
 const lab = labForTests({ fresh: true });
 const folder = mkdtempSync(join(tmpdir(), 'unmanaged-'));
@@ -105,7 +107,7 @@ describe('an unmanaged realserver', { timeout: 240_000 }, () => {
     for (const _attempt of [1, 2]) await runOwnerScript('web2', EXAMPLE, 'enable');
     expect(await expectExit(0, 'apply', EXAMPLE, '--yes')).toContain('to clients of web2 were not verified');
     await expectServed(URL, EVEN);
-    await expectExit(0, 'doctor', EXAMPLE, '--bundle', join(folder, 'bundle.json'));
+    await expectNoFailedRequest(() => expectExit(0, 'doctor', EXAMPLE, '--bundle', join(folder, 'bundle.json')));
     await expectNoFailedRequest(() => expectExit(0, 'failover', '--to', 'lb2', '-t', EXAMPLE));
     expect(await findArpResponders(lab(), VIP)).toEqual([getMacAddress('lb2', 'front')]);
     await expectServed(URL, EVEN);
@@ -212,7 +214,7 @@ describe('an external VIP', { timeout: 240_000 }, () => {
     expect(await expectExit(0, 'apply', EXAMPLE, '--yes')).toContain('Nothing to change');
     await expectServed(URL, EVEN);
     expect(await expectExit(0, 'status', EXAMPLE)).toMatch(/10\.77\.1\.120 +lb1 +present +eth1/);
-    await expectExit(0, 'doctor', EXAMPLE);
+    await expectHealthyUnderLoad(lab(), 'external-vip', VIP);
   });
 
   it('keeps open connections when its owner moves it', async () => {
