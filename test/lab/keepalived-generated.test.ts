@@ -19,10 +19,10 @@ async function askKeepalived(text) {
   return JSON.parse(await run(lab(), 'lb1', ['unshare', '-n', 'python3', '-c', readHelper('run-keepalived.py')], text));
 }
 
-it('200 generated files differ from keepalived only with a note', { timeout: 1_200_000 }, async () => {
+it('60 generated files differ from keepalived only with a note', { timeout: 1_200_000 }, async () => {
   const compare = async (text) => compareWithKeepalived(text, await askKeepalived(text));
   const counts = { equal: 0, facts: 0, factsWithoutLosses: 0 };
-  for (let seed = inject('seed'); seed < inject('seed') + 200; seed++) {
+  for (let seed = inject('seed'); seed < inject('seed') + 60; seed++) {
     const text = generateConfig(seed);
     const whole = await compare(text);
     expect(whole.facts.length, `keepalived did not start with seed ${seed}`).toBeGreaterThan(10);

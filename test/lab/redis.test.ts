@@ -1,8 +1,9 @@
 /** Tests a role check and `on_fail: reset` with Debian's Redis, beside HAProxy with the same check timing. */
+
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { execa } from 'execa';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
@@ -16,7 +17,8 @@ const { cli, expectExit, write, deploy, install, readStatus, printEventsOnFailur
 const [OURS, PROXY] = [6379, 6380];
 /** The time from a check result to the change of the table, on an emulated director. */
 const REACTION_MS = 150;
-const ROUNDS = 6;
+/** The soak needs only the behaviour. The means in docs/measurements.md need more rounds. */
+const [SWITCHOVERS, POWER_LOSSES, FAILOVERS] = inject('soak') ? [3, 1, 1] : [6, 4, 3];
 
 /** The timing equals the defaults of lvsctl. */
 const HAPROXY_CONFIG = `listen redis
@@ -183,8 +185,8 @@ describe('a Redis primary behind a VIP', () => {
     await waitForHealth();
     const writers = await startWriters();
     const [starts, rounds] = [[], []];
-    for (let round = 0; round < ROUNDS; round++) {
-      await shiftPhase(round, ROUNDS);
+    for (let round = 0; round < SWITCHOVERS; round++) {
+      await shiftPhase(round, SWITCHOVERS);
       starts.push(Date.now());
       rounds.push(await measure(writers, await switchOver()));
       await eventually(
@@ -287,9 +289,9 @@ describe('a Redis primary behind a VIP', () => {
     printEventsOnFailure();
     const writers = await startWriters();
     const rounds = [];
-    for (let round = 0; round < 4; round++) {
+    for (let round = 0; round < POWER_LOSSES; round++) {
       const dead = primary;
-      await shiftPhase(round, 4);
+      await shiftPhase(round, POWER_LOSSES);
       await powerOff(lab(), dead);
       rounds.push(await measure(writers, await promote(getOther())));
       await powerOn(lab(), dead);
@@ -313,11 +315,8 @@ describe('a Redis primary behind a VIP', () => {
     printEventsOnFailure();
     const writers = await startWriters();
     const rounds = [];
-    for (const [master, backup] of [
-      ['lb1', 'lb2'],
-      ['lb2', 'lb1'],
-      ['lb1', 'lb2'],
-    ]) {
+    for (let round = 0; round < FAILOVERS; round++) {
+      const [master, backup] = round % 2 === 0 ? ['lb1', 'lb2'] : ['lb2', 'lb1'];
       await waitForHealth();
       await measure(writers, Date.now());
       const [old, start] = [primary, Date.now()];

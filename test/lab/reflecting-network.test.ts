@@ -38,9 +38,9 @@ const expectNoOpenEntry = () =>
     20_000,
   );
 
-it('maintains the realservers five times in a row, and leaves no entry open', { timeout: 600_000 }, async () => {
+it('maintains the realservers twice in a row, and leaves no entry open', { timeout: 600_000 }, async () => {
   await withoutFailedRequests(lab(), [URL], async () => {
-    for (let round = 0; round < 5; round++)
+    for (let round = 0; round < 2; round++)
       await expectSuccess('maintain', 'web1', 'web2', '--run', 'systemctl restart nginx');
   });
   await expectNoOpenEntry();

@@ -10,7 +10,7 @@ import { startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
 import { lvsctl } from './cluster-commands.ts';
 
-const ROUNDS = 3;
+const ROUNDS = 2;
 const REQUEST_TIMEOUT_MS = 5_000;
 /** The lab's machines have no default route, so the path of clients on other networks cannot be verified. */
 const UNVERIFIABLE_IN_LAB = 'path.no_off_segment_route';

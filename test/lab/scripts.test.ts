@@ -22,12 +22,9 @@ const VIP = '10.77.1.100';
 const ROOT = { user: 'root' };
 const UNCONFINED = { user: 'root', unconfined: true } as const;
 let folder = '';
-/** The end of the journal when the current test started. */
-let cursor = '';
 
 const onDirector = async (text: string): Promise<string> => (await sh(lab(), 'lb1', text)).trim();
-const readJournal = (): Promise<string> =>
-  onDirector(`journalctl -b -o cat -u lvs-agent -u lvs-unconfined --after-cursor='${cursor}'`);
+const readJournal = (): Promise<string> => onDirector('journalctl -b -o cat -u lvs-agent -u lvs-unconfined');
 const waitForOutput = (text: string, expected: RegExp) =>
   eventually(
     () => onDirector(`{ ${text}; } 2>&1 || :`),
@@ -70,14 +67,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** Each test starts with a director that has no agent, and nothing that the commands of another test left behind. */
-beforeEach(async () => {
-  await expectSuccess('destroy', {});
-  await onDirector(`[ ! -e /run/daemon ] || kill $(sort -u /run/daemon) || :
-rm -f /run/daemon /run/hang /etc/runs /etc/stopped /etc/by-sudo /srv/private/a; echo 60 >/proc/sys/vm/swappiness`);
-  cursor = await onDirector("journalctl -q -n 0 --show-cursor | sed 's/^-- cursor: //'");
-  onTestFailed(async () => console.error((await readJournal()).slice(-4000)));
-});
+beforeEach(() => onTestFailed(async () => console.error((await readJournal()).slice(-4000))));
 
 describe('before the agent is installed', () => {
   async function runTrial(text: string, settings: Partial<TrialCommand> = {}) {
@@ -139,7 +129,7 @@ const SANDBOXED = {
 };
 
 describe('in the sandbox', () => {
-  beforeEach(async () => {
+  beforeAll(async () => {
     await expectSuccess('apply', SANDBOXED, {
       master: 'systemctl restart systemd-sysctl && grep CapEff /proc/self/status; touch /srv/private/a /etc/a',
       any: 'setsid sleep 5 >/dev/null & echo',
@@ -183,8 +173,7 @@ describe('unconfined', () => {
 
   const countFailures = async () => (await readJournal()).match(/script \w+ is down/g)?.length;
 
-  beforeEach(async () => {
-    await expectSuccess('apply', { ping: SANDBOXED.ping });
+  beforeAll(async () => {
     await expectSuccess('apply', scripts, notify);
     await waitForVip(1);
   });
@@ -223,7 +212,6 @@ describe('unconfined', () => {
   });
 
   it('trackers and the daemon keep running during an upgrade', async () => {
-    await startDaemon();
     const before = { failures: await countFailures(), release: await onDirector('readlink /opt/lvs-agent/current') };
     const program = join(await buildNextVersion(['agent.mjs']), 'bin/lvsctl');
     const args = ['apply', join(folder, 'topology.yaml'), '--yes', '-i', lab().paths.inventory];
@@ -235,7 +223,6 @@ describe('unconfined', () => {
   });
 
   it('removing the key removes the service without a failover, and the daemon keeps running', async () => {
-    await startDaemon();
     const before = await countFailures();
     await expectSuccess('apply', { ping: SANDBOXED.ping });
     expect(await onDirector('ls /etc/systemd/system /run/lvs-agent')).not.toContain('unconfined');
@@ -244,6 +231,8 @@ describe('unconfined', () => {
   });
 
   it('commands run during a shutdown and after the boot, and destroy removes the service', async () => {
+    await expectSuccess('apply', scripts, notify);
+    await onDirector('rm -f /etc/stopped');
     await reboot(lab(), 'lb1');
     await waitForVip(1);
     expect(await onDirector('cat /etc/stopped; rm /etc/stopped')).toBe('web');

@@ -58,12 +58,9 @@ describe('a cluster of stock hosts', { timeout: STOCK_TIMEOUT_MS }, () => {
     await expectToRecover();
   });
 
-  it('does so after firewall-cmd --reload', async () => {
+  it('does so after firewall-cmd --reload and nmcli con up', async () => {
     await Promise.all(MACHINES.map((machine) => sh(lab(), machine, 'firewall-cmd --reload')));
-    await expectToRecover();
-  });
-
-  it('does so after nmcli con up', async () => {
+    await expectAllModesToServe(lab());
     for (const machine of MACHINES) await sh(lab(), machine, 'nmcli con up front; nmcli con up back');
     await expectToRecover();
   });

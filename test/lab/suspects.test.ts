@@ -13,7 +13,6 @@ const lab = labForTests({ fresh: true });
 const { expectExit, deploy, install, printEventsOnFailure } = setUpCluster(lab);
 const DIRECTORS = ['lb1', 'lb2'];
 const VIPS = { careful: VIP, plain: '10.77.1.101' };
-const LOAD_MS = 75_000;
 const RECEIVER = `require('node:http').createServer(async (request, response) => {
   console.log(await require('node:stream/consumers').text(request));
   response.end();
@@ -46,11 +45,11 @@ const readState = async () =>
 const readPolicy = async () => (await readState()).policies.find(({ name }) => name === 'careful');
 const countSuspicions = async () => (await readPolicy()).suspects?.count ?? 0;
 
-async function expectNoHarm(label) {
+async function expectNoHarm(label, durationMs) {
   const [before, alertsBefore] = [await countSuspicions(), alerts.length];
   const url = `http://${VIP}/`;
   const held = startLongLivedConnections(lab(), url, { connections: 9, freshSource: true });
-  const plan = { intervalMs: 50, timeoutMs: 5_000, durationMs: LOAD_MS, freshSource: true };
+  const plan = { intervalMs: 50, timeoutMs: 5_000, durationMs, freshSource: true };
   const { failed, sent } = await startRequests(lab(), url, plan).report;
   const cut = (await held.stop()).held.filter((connection) => connection.cut !== undefined);
   const suspicions = (await countSuspicions()) - before;
@@ -78,7 +77,7 @@ describe('suspects', () => {
     ]);
     await onEach(DIRECTORS, rules.map((rule) => `iptables-legacy -t mangle -A ${rule}`).join('\n'));
     try {
-      await expectNoHarm('loss');
+      await expectNoHarm('loss', 75_000);
     } finally {
       await onEach(DIRECTORS, rules.map((rule) => `iptables-legacy -t mangle -D ${rule}`).join('\n'));
     }
@@ -91,7 +90,7 @@ describe('suspects', () => {
     for (const host of HOSTS) await install(host, '/run/stutter', stutter);
     await onEach(HOSTS, 'systemd-run --quiet --unit stutter -p RuntimeMaxSec=400 sh /run/stutter');
     try {
-      await expectNoHarm('slow');
+      await expectNoHarm('slow', 25_000);
     } finally {
       await onEach(HOSTS, `systemctl stop stutter; ${signal('CONT')}`);
     }

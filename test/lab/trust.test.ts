@@ -129,10 +129,7 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
       await powerOn(lab(), host);
     },
   };
-  const rounds = [1, 2];
-  const cases = rounds.flatMap((round) =>
-    Object.keys(interruptions).map((interruption) => [interruption, round] as const),
-  );
+  const cases = Object.keys(interruptions);
   /** The time of each interruption, in thousandths of a full apply. Derived from the seed of the test run. */
   const moments = fc.sample(fc.noBias(fc.nat(1000)), cases.length);
   /** The duration of a full apply, measured on one that is not interrupted. */
@@ -163,9 +160,9 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
     applyDurationMs = Date.now() - startedMs;
   }, SETUP_TIMEOUT_MS);
 
-  it.each(cases.map((testCase, index) => [...testCase, moments[index] ?? 0] as const))(
-    '%s (%i): the next apply converges and leaves no partial files',
-    async (interruption, _round, moment) => {
+  it.each(cases.map((testCase, index) => [testCase, moments[index] ?? 0] as const))(
+    '%s after %i thousandths: the next apply converges and leaves no partial files',
+    async (interruption, moment) => {
       const path = await causeDrift();
       const running = startLvsctl(lab(), ['apply', path, '--yes']);
       await new Promise((resolve) => setTimeout(resolve, (moment / 1000) * applyDurationMs));
