@@ -1,8 +1,8 @@
 /**
- * Runs the playbooks of test/scenarios/ansible on two lab machines through sudo, once with ansible-playbook and once
- * with lvsctl, from the same initial state. One more playbook covers the modules that need systemd or a web server.
+ * Runs playbooks on two lab machines through sudo, once with ansible-playbook and once with lvsctl, from the same
+ * initial state. They cover files, systemd and a web server. test/scenarios/ansible.test.ts compares the others.
  */
-import { cpSync, existsSync, globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -15,10 +15,9 @@ import { sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
-const SHARED = resolve(import.meta.dirname, '../scenarios/ansible');
 const CASES = [
-  ...readdirSync(SHARED).map((name) => [name, join(SHARED, name)] as const),
-  ['services', resolve(import.meta.dirname, 'ansible')] as const,
+  ['files', resolve(import.meta.dirname, '../scenarios/ansible/files')],
+  ['services', resolve(import.meta.dirname, 'ansible')],
 ];
 /** The machines that the playbooks know as h1 and h2. */
 const MACHINES = ['web1', 'web2'] as const;

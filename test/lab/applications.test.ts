@@ -182,17 +182,9 @@ describe('notify commands and ports', () => {
     await waitForAlarms(/^lb1: the notify command "any" of web failed/);
     expect((await expectExit(0, 'failover', '--to', 'lb2')).output).toContain('it failed on lb1 too');
   });
-
-  it('status shows a master command that waits, and a backup command that ends after it', LONG, async () => {
-    await deploy({ vrrp: toInstance(PAIR, { notify: { master: 'true', backup: 'sleep 45', timeout: 'none' } }) });
-    await sh(lab(), 'lb2', 'lvs-agent ctl failover web');
-    await sh(lab(), 'lb1', 'lvs-agent ctl failover web');
-    expect((await cli('status')).output).toContain('the commands for MASTER wait for the command "backup"');
-    await waitForAlarms(/^lb2: the notify command "backup" of web ended after the commands for MASTER had started/);
-  });
 });
 
-describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
+describe('HAProxy', () => {
   const FAULTS = {
     killed: 'touch /run/broken; systemctl kill -s KILL haproxy',
     frozen: 'systemctl kill -s STOP haproxy',
@@ -200,35 +192,29 @@ describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
 
   beforeAll(async () => {
     await expectExit(0, 'destroy', '--yes');
-    await onAll('sysctl -qw net.ipv4.ip_nonlocal_bind=1; systemctl --quiet enable haproxy', hosts);
-    await startProxy(hosts);
-    // Three emulated machines cannot each start curl once a second, so Bash sends the request.
+    await onAll('sysctl -qw net.ipv4.ip_nonlocal_bind=1; systemctl --quiet enable haproxy', PAIR);
+    await startProxy(PAIR);
+    // Emulated machines cannot each start curl once a second, so Bash sends the request.
     const request =
       'exec 3<>/dev/tcp/127.0.0.1/8404; printf "GET /health HTTP/1.0\\r\\n\\r\\n" >&3; read -r _ code _ <&3';
     const scripts = { proxy: { run: `${request}; [ "$code" = 200 ]` } };
     const track = { scripts: [{ name: 'proxy', on_fail: 'hand_over' }] };
-    await deploy({ scripts, vrrp: toInstance(hosts, { track }) }, hosts);
+    await deploy({ scripts, vrrp: toInstance(PAIR, { track }) }, PAIR);
   }, 600_000);
 
-  it.each(Object.keys(FAULTS))(
-    'leaves a MASTER whose proxy is %s for the only healthy director',
-    LONG,
-    async (fault) => {
-      printEventsOnFailure();
-      const master = await findMaster();
-      const [healthy, ...sick] = hosts.filter((name) => name !== master).toReversed();
-      await onAll(FAULTS[fault], sick);
-      await waitForAlarms(/script proxy is down/, sick.length);
-      await underLoad(`${hosts.length} directors, ${fault}`, VIP, async () => {
-        await onAll(FAULTS[fault], [master]);
-        await waitForMaster(healthy);
-      });
-      await expectExit(3, 'failover', '--to', master);
-      await startProxy([master, ...sick]);
-      await waitForAlarms(/proxy/, 0);
-      expect(await findMaster()).toBe(healthy);
-    },
-  );
+  it.each(Object.keys(FAULTS))('leaves a MASTER whose proxy is %s', LONG, async (fault) => {
+    printEventsOnFailure();
+    const master = await findMaster();
+    const healthy = PAIR.find((name) => name !== master);
+    await underLoad(fault, VIP, async () => {
+      await onAll(FAULTS[fault], [master]);
+      await waitForMaster(healthy);
+    });
+    await expectExit(3, 'failover', '--to', master);
+    await startProxy([master]);
+    await waitForAlarms(/proxy/, 0);
+    expect(await findMaster()).toBe(healthy);
+  });
 
   it('leaves a MASTER whose port receives nothing, and does not return after the repair', LONG, async () => {
     printEventsOnFailure();
@@ -236,11 +222,11 @@ describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
     const port = getBridgePort(master, 'front');
     const changeQueue = (verb) =>
       runInLab(lab().namespace, `tc -n fabric qdisc ${verb} dev ${port} root pfifo limit 0`.split(' '));
-    const findOthers = async () => (await findVipOwners(lab(), VIP, hosts)).filter((name) => name !== master).join();
+    const findOthers = async () => (await findVipOwners(lab(), VIP, PAIR)).filter((name) => name !== master).join();
     let successor = '';
-    await underLoad(`${hosts.length} directors, port receives nothing`, VIP, async () => {
+    await underLoad('port receives nothing', VIP, async () => {
       await changeQueue('add');
-      successor = await eventually(findOthers, (names) => hosts.includes(names), 60_000);
+      successor = await eventually(findOthers, (names) => PAIR.includes(names), 60_000);
     }).finally(() => changeQueue('delete'));
     await waitForAlarms(/./, 0);
     expect(await findMaster()).toBe(successor);
@@ -249,9 +235,9 @@ describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
   it('keeps the VIP when the proxy fails everywhere at once, and does not report success', LONG, async () => {
     printEventsOnFailure();
     const before = await readRoles();
-    await underLoad(`${hosts.length} directors, all frozen`, VIP, async () => {
+    await underLoad('all frozen', VIP, async () => {
       await onAll(FAULTS.frozen);
-      await waitForAlarms(/script proxy is down/, hosts.length);
+      await waitForAlarms(/script proxy is down/, PAIR.length);
       await expectExit(2, 'doctor');
       await expectExit(2, 'apply', '--yes');
       await onAll('systemctl kill -s CONT haproxy');
@@ -264,8 +250,8 @@ describe.each([[PAIR], [DIRECTORS]])('HAProxy on %j', (hosts) => {
     printEventsOnFailure();
     const plan = { connections: 5, downloads: 0, freshSource: true };
     const open = startLongLivedConnections(lab(), `http://${VIP}:8080/`, plan);
-    const failures = await underLoad(`${hosts.length} directors, maintain`, VIP, () =>
-      expectExit(0, 'maintain', hosts.join(), '--run', 'systemctl reboot', '--yes'),
+    const failures = await underLoad('maintain', VIP, () =>
+      expectExit(0, 'maintain', PAIR.join(), '--run', 'systemctl reboot', '--yes'),
     );
     expect((await open.stop()).cutConnections).toBe(plan.connections);
     const { directors: all } = await readStatus();

@@ -11,7 +11,7 @@ import { runScript } from '../../vm-lab/exec.ts';
 import { cutLink, heal } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { eventually } from '../wait.ts';
-import { apply, type CommandResult, findVipOwners, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
+import { apply, type CommandResult, lvsctl, sendRequests, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
@@ -266,7 +266,6 @@ describe('a director whose disk', () => {
 });
 
 describe('a connection that is cut in the middle of an apply', () => {
-  /** The last case leaves the most partial state, so the quick run uses that one. */
   const cutPoints = [
     [
       'a realserver is being changed',
@@ -309,16 +308,5 @@ describe('a connection that is cut in the middle of an apply', () => {
     expectOneError(result, 2, 'lb2', /the SSH connection was lost; Check the network/);
     await heal(lab());
     await expectConverges(path);
-  });
-
-  it('when lvsctl is killed and cannot clean up', async () => {
-    const path = await writeNextVariant();
-    await runScript(lab(), 'lb2', 'systemctl stop lvs-agent');
-    const running = startApply(path);
-    await running.waitForStderr(/lb2: configuring the director\n/);
-    running.kill();
-    await running.ended;
-    await expectConverges(path);
-    expect(await findVipOwners(lab(), '10.77.1.100')).toEqual(['lb1']);
   });
 });

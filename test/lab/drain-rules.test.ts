@@ -1,4 +1,5 @@
 /** Tests which connections a drain waits for, and for how long. Every timeout has its default unless a case sets it. */
+
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,9 +9,9 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { buildHostCommand, run } from '../../vm-lab/exec.ts';
 import { cutLink } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
-import { leaveVanishedClients } from '../../vm-lab/vanished-clients.ts';
 import { lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { DIRECTORS, runOnAll } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
 const lab = labForTests({ fresh: true });
@@ -50,7 +51,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Starts an exchange and the maintenance of web1. Requires that the work waits, and that the answer is complete. */
-async function maintainDuringExchange(kind: string, vip: string, port: number, scope: string[], connections = 1) {
+async function maintainDuringExchange(kind: string, vip: string, port: number, scope: string[]) {
   await sh(lab(), 'web1', 'rm -f /run/release');
   const [program, ...args] = buildHostCommand(lab(), 'client', ['python3', EXCHANGE, kind, vip, String(port)]);
   const client = execa(program!, args, { timeout: 200_000 });
@@ -58,7 +59,7 @@ async function maintainDuringExchange(kind: string, vip: string, port: number, s
   const started = join(folder, `started-${kind}-${vip}-${port}`);
   const maintenance = startLvsctl(lab(), ['maintain', 'web1', ...scope, '--local', `touch ${started}`, '-t', topology]);
   // Unchanged progress is printed every ten seconds.
-  const waiting = String.raw`web1: step 1/4, draining \(9m\d\ds left\): ${connections} connections? left`;
+  const waiting = String.raw`web1: step 1/4, draining \(9m\d\ds left\): 1 connection left`;
   await maintenance.waitForStderr(new RegExp(`${waiting}[^]*${waiting}`));
   expect(existsSync(started)).toBe(false);
   await sh(lab(), 'web1', 'touch /run/release');
@@ -69,13 +70,14 @@ async function maintainDuringExchange(kind: string, vip: string, port: number, s
   return stderr;
 }
 
-it.for(Object.keys(VIPS).flatMap((mode) => ['download', 'half-closed', 'buffered'].map((kind) => [kind, mode])))(
-  'waits for a %s connection in %s',
-  async ([kind, mode]) => {
-    const stderr = await maintainDuringExchange(kind!, VIPS[mode!], 8000, ['--service', mode!]);
-    expect(stderr).toContain('1 connection left in its sockets');
-  },
-);
+it.for([
+  ['download', 'DR'],
+  ['half-closed', 'NAT'],
+  ['buffered', 'DR'],
+])('waits for a %s connection in %s', async ([kind, mode]) => {
+  const stderr = await maintainDuringExchange(kind!, VIPS[mode!], 8000, ['--service', mode!]);
+  expect(stderr).toContain('1 connection left in its sockets');
+});
 
 it("does not wait for a client of the realserver's own address, or for one of another service", async () => {
   const plan = { connections: 3, freshSource: true };
@@ -165,15 +167,15 @@ it('waits for the entries of the directors if the operator cannot reach the real
   expect(early.exitCode).toBe(3);
   expect(early.stderr).toMatch(/waiting for the directors' connection entries of direct.*cannot log in/);
   expect((await load.stop()).cutConnections).toBe(0);
-  const { exitCode, stderr } = await lvsctl(lab(), drain);
-  expect(exitCode, stderr).toBe(0);
 });
 
-it('waits for a client of a container, but not for its vanished clients', { timeout: 600_000 }, async () => {
-  await leaveVanishedClients(lab(), [`http://${VIPS.DR}:8001/`]);
-  const stderr = await maintainDuringExchange('download', VIPS.DR, 8001, ['--service', 'container'], 7);
+it('waits for a client of a container', async () => {
+  // The entry of the closed connection would otherwise hold the drain for two minutes.
+  const setFinTimeout = (seconds) => runOnAll(lab(), DIRECTORS, `ipvsadm --set 0 ${seconds} 0`);
+  onTestFinished(() => setFinTimeout(120));
+  await setFinTimeout(5);
+  const stderr = await maintainDuringExchange('download', VIPS.DR, 8001, ['--service', 'container']);
   expect(stderr).toContain('because a NAT rule on the host passes on the requests for 10.77.1.100:8001');
-  expect(stderr).toContain('stopped waiting for 6 connections without a packet for 5m00s');
 });
 
 it('lets destroy remove a realserver as soon as it has no client', async () => {

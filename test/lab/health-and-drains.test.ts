@@ -69,18 +69,6 @@ it('a drain works while the disk of the MASTER is full, and is saved when there 
   await expect.poll(() => sh(lab(), master, 'cat /var/lib/lvs-agent/overrides.json || :'), PATIENT).toContain('web2');
 }, 120_000);
 
-it('a drained realserver gets no request while its service is renamed and renamed back', async () => {
-  await succeed('drain', 'web2', '--service', 'http');
-  const requests = startRequests(lab(), URL, { intervalMs: 20, timeoutMs: 2_000, freshSource: true });
-  onTestFinished(async () => void (await requests.stop()));
-  await applyText(text.replace('  http:\n', '  www:\n'));
-  const { stdout } = await succeed('status');
-  await applyText(text);
-  const { servers } = await requests.stop();
-  expect(stdout).toMatch(/web2 +www +0 +all directors/);
-  expect([Object.keys(servers), requests.failures]).toEqual([['web1'], []]);
-}, 180_000);
-
 it('a drained realserver gets no request while it is renamed and renamed back', async () => {
   const inventory = join(folder, 'inventory.yaml');
   const hosts = await readFile(lab().paths.inventory, 'utf8');

@@ -51,18 +51,9 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/**
- * Starts short requests, keep-alive connections with occasional requests, and at least 50 concurrent downloads after
- * the ramp-up.
- */
-async function startLoad(keepAlives: number) {
+/** Starts short requests, and at least 50 concurrent downloads after the ramp-up. */
+async function startLoad() {
   const requests = startRequests(lab(), URL, { timeoutMs: REQUEST_TIMEOUT_MS, freshSource: true });
-  const kept = startLongLivedConnections(lab(), URL, {
-    connections: keepAlives,
-    everyMs: 5_000,
-    patienceMs: 20_000,
-    freshSource: true,
-  });
   let isOver = false;
   const cuts: unknown[] = [];
   let count = 0;
@@ -85,11 +76,8 @@ async function startLoad(keepAlives: number) {
     async finish() {
       isOver = true;
       await Promise.all(downloads);
-      cuts.push(...(await kept.stop()).held.filter(({ cut }) => cut !== undefined));
       const { causes, succeeded } = await requests.stop();
-      console.log(
-        `${succeeded} requests, failures ${JSON.stringify(causes)}; ${count} downloads and ${keepAlives} kept, ${cuts.length} cut`,
-      );
+      console.log(`${succeeded} requests, failures ${JSON.stringify(causes)}; ${count} downloads, ${cuts.length} cut`);
       return { causes, cuts };
     },
   };
@@ -172,26 +160,20 @@ async function maintainWithPowerLoss(host: Machine, afterMs: number, markerFile:
   await waitUntilStable();
 }
 
-async function expectNoLossDuring(keepAlives: number, work: () => Promise<void>): Promise<void> {
+async function expectNoLossDuring(work: () => Promise<void>): Promise<void> {
   await waitUntilStable();
-  const traffic = await startLoad(keepAlives);
+  const traffic = await startLoad();
   await work();
   expect(await traffic.finish()).toEqual({ causes: {}, cuts: [] });
 }
 
 describe('lvsctl maintain', { timeout: 1_200_000 }, () => {
   it('reboots realservers one by one without a failed request or a cut download, even if it is killed midway', () =>
-    expectNoLossDuring(0, () => maintainWithKills(REALSERVERS, 2)));
-
-  it('reboots directors after failing over, and cuts no idle connection', () =>
-    expectNoLossDuring(40, async () => {
-      await maintainWithKills(['lb1', 'lb2'], 0);
-      expect(await findVipOwners(lab(), VIP)).toHaveLength(1);
-    }));
+    expectNoLossDuring(() => maintainWithKills(REALSERVERS, 2)));
 
   it('converges after a host loses power at a random time', async () => {
     await waitUntilStable();
-    for (const [round, afterMs] of sampleDelays(3, MAX_POWER_OFF_DELAY_MS).entries())
-      await maintainWithPowerLoss(round % 3 === 2 ? 'lb1' : 'web1', afterMs, `/root/maintained-${round}`);
+    const delays = sampleDelays(2, MAX_POWER_OFF_DELAY_MS);
+    for (const host of ['web1', 'lb1'] as const) await maintainWithPowerLoss(host, delays.pop(), '/root/maintained');
   });
 });

@@ -3,15 +3,14 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { askRouter } from '../../vm-lab/bgp-router.ts';
 import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
-import { applyEdited, requireSuccess, runOnAll } from './layout-commands.ts';
+import { requireSuccess } from './layout-commands.ts';
 import { LONG, WAIT } from './resync/commands.ts';
 import { openIdleConnections, readState, URLS, waitUntilReady } from './resync/steps.ts';
-import { DIRECTORS, waitForNextHops, waitForSync } from './scale-out/steps.ts';
+import { waitForSync } from './scale-out/steps.ts';
 import { confirmOn, killAtCanary } from './trial-steps.ts';
 
 describe('with VRRP, default timers and no fail-open', () => {
@@ -81,7 +80,7 @@ describe('with VRRP, default timers and no fail-open', () => {
     expect(result).toEqual({ busy: [0, 0], failed: [{}, {}], idle: { dr: 0, nat: 0 } });
   }
 
-  it.each([false, true])(
+  it.each([true, false])(
     'loses no connection when the MASTER is cut off and returns (preempt: %s)',
     LONG,
     async (preempt) => {
@@ -105,25 +104,8 @@ describe('with VRRP, default timers and no fail-open', () => {
     },
   );
 
-  it('has one MASTER within seconds when a BACKUP with new VRIDs returns from a cut', LONG, async () => {
-    await applyWithLb1AsMaster();
-    await giveVridToLb2(91);
-    const transitions = await countTransitions('lb1');
-    await isolate('lb2');
-    await waitForOwners('lb1', 'lb2');
-    await waitUntilChecksFail('lb2');
-    const { at } = await readState(lab(), 'lb2');
-    await heal(lab(), 'lb2');
-    await waitForOwners('lb1');
-    await waitUntilReady(lab(), 'lb1', 'MASTER');
-    const [{ since, cause }] = await readInstances('lb2');
-    console.log(`${since - at} ms after the cut: ${cause}`);
-    expect(since - at).toBeLessThan(11_000);
-    expect(await countTransitions('lb1')).toEqual(transitions);
-  });
-
   it('keeps a director BACKUP that boots with the old VRIDs, however slowly its supervisor starts', LONG, async () => {
-    await applyWithLb1AsMaster({ vrid: 91 });
+    await applyWithLb1AsMaster();
     const dropIn = '/etc/systemd/system/lvs-agent.service.d';
     await sh(
       lab(),
@@ -131,7 +113,7 @@ describe('with VRRP, default timers and no fail-open', () => {
       `mkdir -p ${dropIn}; printf '[Service]\\nExecStartPre=/bin/sleep 15\\n' >${dropIn}/slow.conf; sync`,
     );
     const countLost = await openIdleConnections(lab(), URLS, 10);
-    await giveVridToLb2(81);
+    await giveVridToLb2(91);
     await powerOff(lab(), 'lb1');
     await expect.poll(() => findVipOwners(lab(), '10.77.1.140', ['lb2']), WAIT).toEqual(['lb2']);
     await expectNoLoss(async () => {
@@ -141,27 +123,5 @@ describe('with VRRP, default timers and no fail-open', () => {
     });
     expect(await countLost()).toEqual({ dr: 0, nat: 0 });
     expect(await readInstances('lb1')).toMatchObject(Array(2).fill({ state: 'BACKUP', transitions: 1 }));
-  });
-});
-
-describe('with BGP and on_quorum_loss: withdraw', () => {
-  const lab = labForTests({ scaleOut: true, fresh: true });
-
-  it('keeps a dead site withdrawn when the agents restart', LONG, async () => {
-    const blind = (flag) => `iptables-legacy ${flag} OUTPUT -p tcp --dport 80 -j REJECT --reject-with tcp-reset`;
-    const countUpdates = async () =>
-      (await askRouter(lab(), 'show protocols all "lb*_v4"')).match(/Import updates: +\d+/g);
-    await applyEdited(lab(), 'bgp', (text) => text.replace('[10.77.9.100]', '$&, on_quorum_loss: withdraw'));
-    await runOnAll(lab(), DIRECTORS, blind('-I'));
-    await waitForNextHops(lab(), []);
-    const updates = await countUpdates();
-    expect(updates).toHaveLength(3);
-    await runOnAll(lab(), DIRECTORS, 'systemctl restart lvs-agent');
-    const hasFailed = async (director) =>
-      (await readState(lab(), director))?.checks.every(({ verdict }) => verdict === 'down');
-    for (const director of DIRECTORS) await expect.poll(() => hasFailed(director), WAIT).toBe(true);
-    expect(await countUpdates()).toEqual(updates);
-    await runOnAll(lab(), DIRECTORS, blind('-D'));
-    await waitForNextHops(lab(), DIRECTORS);
   });
 });

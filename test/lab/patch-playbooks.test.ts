@@ -69,6 +69,9 @@ describe.each([
     expect((await readHost(host))[0]).toBe(nextBoot);
   });
 
+  // Both playbooks import the same tasks, so the other cases need only one of them.
+  if (host !== 'web1') return;
+
   it('warns of a new kernel if it may not reboot', async () => {
     const [boot] = await readHost(host);
     const printed = requireSuccess(await play('-e', 'update="touch /boot/vmlinuz-99.0.0-1-lab" reboot=no'));

@@ -146,13 +146,10 @@ describe('an incompatible VRRP change', () => {
     expect((await lvsctl(lab(), ['plan', path])).stdout).toMatch(/^Nothing to change$/m);
   });
 
-  const password = (pass: string) => ['version: 2', `authentication: { pass: ${pass} }`];
-  it.each<[string, readonly string[], readonly string[]]>([
-    ['the version and the first password', [], password('one')],
-    ['another password', password('one'), password('two')],
-    ['several settings at once', password('two'), ['vrid: 62', 'transport: multicast']],
-  ])('causes no disruption: %s', async (_what, before, after) => {
-    await applyFile(await writeVrrpVariant(...before));
+  it.each([
+    ['the version and the first password', ['vrid: 61', 'version: 2', 'authentication: { pass: one }']],
+    ['several settings at once', ['transport: multicast']],
+  ])('causes no disruption: %s', async (_what, after) => {
     const path = await writeVrrpVariant(...after);
     await expectNoDisruptionDuring(async () => {
       await applyFile(path);

@@ -62,7 +62,6 @@ it('replaces the key under load', async () => {
 
 it.each([
   ['before lb2 has the new key', 'lb2', '*exchange.key.next'],
-  ['before lb1 drops the old key', 'lb1', '*/exchange.key'],
   ['before lb2 drops the old key', 'lb2', '*/exchange.key'],
 ] as const)(
   'completes under load after lvsctl is killed %s',

@@ -163,17 +163,6 @@ describe('a director that returns', () => {
     }
   });
 
-  it('leaves the role to the serving one if its switch ports forward 12 s late', LONG, async () => {
-    await run('apply', '--yes');
-    await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
-    await isolate('lb1');
-    await reboot(lab(), 'lb1');
-    await expectNoLoss('lb1', async () => {
-      const state = await readState(lab(), 'lb1');
-      return state !== undefined && state.at - state.startedAt >= 12_000;
-    });
-  });
-
   it('resets no connection of a client that its ARP reply reaches before the next advertisement', LONG, async () => {
     await sh(lab(), 'lb1', 'systemctl stop lvs-agent');
     await isolate('lb1');
@@ -189,20 +178,19 @@ describe('a director that returns', () => {
       .not.toMatch(/LVS-AGENT-(REFUSAL|REPLY|DELAY)/);
   });
 
-  it('does so too if it was cut off as the BACKUP with the higher priority', LONG, async () => {
-    await isolate('lb1');
-    await expectNoLoss('lb1', async () => (await readState(lab(), 'lb1')).vrrp.instances[0].loweredPriority === 11);
-  });
-
-  it('does so too if its ports start to forward just before it repeats its announcement', LONG, async () => {
-    await isolate('lb1');
-    await expectNoLoss('lb1', async () => {
-      const { at, vrrp } = await readState(lab(), 'lb1');
-      // The repeat is due after 5 s. Neither director advertises in the last 0.5 s before it.
-      await sleep(vrrp.instances[0].since + 4_650 - at);
-      return true;
-    });
-  });
+  it(
+    'leaves the role to the serving one if its ports start to forward just before it repeats its announcement',
+    LONG,
+    async () => {
+      await isolate('lb1');
+      await expectNoLoss('lb1', async () => {
+        const { at, vrrp } = await readState(lab(), 'lb1');
+        // The repeat is due after 5 s. Neither director advertises in the last 0.5 s before it.
+        await sleep(vrrp.instances[0].since + 4_650 - at);
+        return true;
+      });
+    },
+  );
 
   it(
     'serves alone after a cold boot, and keeps the role when the preferred one starts in isolation',

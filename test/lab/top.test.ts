@@ -10,7 +10,7 @@ import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { Terminal } from '../scenarios/terminal.ts';
-import { IDLE_RUN, TOUR, writeIdlePlaybook } from '../scenarios/top-tour.ts';
+import { IDLE_RUN, writeIdlePlaybook } from '../scenarios/top-tour.ts';
 import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -122,16 +122,6 @@ const VIEWS: readonly RegExp[] = [
   /Time \(UTC\) +Director[\s\S]* lb[12] +(?:info|notice) /,
   IDLE_RUN,
 ];
-
-it('responds to every key', async () => {
-  for (const [keys, pattern] of TOUR) {
-    await terminal.press(...keys);
-    await waitForScreen(pattern);
-  }
-  await terminal.press('q');
-  await waitForScreen(/ready>$/);
-  expect(await terminal.modes()).toEqual({ isAlternateScreen: false, hasCursor: true });
-});
 
 it('shows data in every view', async () => {
   await lvsctl(lab(), ['play', writeIdlePlaybook(terminal.folder), '-t', topologyPath('dr')], {

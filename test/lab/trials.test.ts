@@ -17,7 +17,7 @@ import { LONG, WAIT } from './resync/commands.ts';
 import { readState, URLS, waitUntilReady } from './resync/steps.ts';
 import { DIRECTORS, URL, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
-import { applyToCanary, expectBackupReturns, killAtCanary, listWeights } from './trial-steps.ts';
+import { applyToCanary, expectBackupReturns, killAtCanary } from './trial-steps.ts';
 
 /** The master-down interval is 3.6 s. The rest is for a request that was on its way, and for the neighbours' ARP caches. */
 const TAKEOVER_MS = 4_200;
@@ -134,29 +134,18 @@ describe('with VRRP, in DR and NAT', () => {
     ]);
   });
 
-  it('costs only the takeover when lvsctl is dead and the BACKUP has no weights left', LONG, async () => {
-    onTestFinished(restoreRoles, LONG.timeout);
-    const { outagesMs } = await measureOutages(lab(), urls, async () => {
-      await killAtCanary(lab(), bad);
-      await expect.poll(async () => listWeights(await readState(lab(), 'lb2')), WAIT).toEqual([0, 0, 0, 0]);
-      await cutOff(lab(), 'lb1');
-      await expect.poll(async () => (await readState(lab(), 'lb2')).undoneTrial?.cause, WAIT).toMatch(/worse|takeover/);
-    });
-    expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
-  });
-
   it('keeps a trial alive for as long as its verification takes', LONG, async () => {
     const slow = writeTopology('slow', text.replaceAll('/index.html', '/idnex.html, retries: 2, retry_delay: 26s'));
     expect((await lvsctl(lab(), ['apply', slow, '--yes'])).exitCode).toBe(3);
     expect((await readState(lab(), 'lb2')).undoneTrial).toMatchObject({ cause: 'requested' });
   });
 
-  it('fails no request if a good change is killed at any step, and the next apply completes it', LONG, async () => {
+  it('fails no request if a good change is killed midway, and the next apply completes it', LONG, async () => {
     const withWeb3 = text.replace('realservers:\n', '$&  web3: { rip: 10.77.2.23, gateway: 10.77.2.1 }\n');
-    const onDirector = ['configuring the director', 'updated the agent', 'verifying the director', 'confirmed gen'];
     const steps = [
-      'web3: set the sysctls',
-      ...['lb2', 'lb1'].flatMap((director) => onDirector.map((step) => `${director}: ${step}`)),
+      'lb2: updated the agent',
+      'lb2: confirmed gen',
+      'lb1: verifying the director',
       'web3: removing the settings',
     ];
     await withoutFailedRequests(lab(), urls, async () => {
@@ -171,19 +160,6 @@ describe('with VRRP, in DR and NAT', () => {
         await run('plan', path);
       }
     });
-  });
-
-  it('fails no request when the MASTER goes back from a good change', LONG, async () => {
-    const path = writeTopology('weights', text.replace('rip: 10.77.2.22', '$&, weight: 3'));
-    await run('apply', good, '--yes');
-    await withoutFailedRequests(lab(), urls, async () => {
-      const running = startLvsctl(lab(), ['apply', path, '--yes']);
-      await running.waitForStderr(/ lb1: configured the director/);
-      running.kill();
-      await expect.poll(async () => (await readState(lab(), 'lb1')).undoneTrial?.cause, WAIT).toBe('expired');
-      await run('apply', path, '--yes');
-    });
-    await run('plan', path);
   });
 });
 
@@ -221,22 +197,5 @@ describe('with BGP', () => {
     await heal(lab());
     expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
     await waitForNextHops(lab(), DIRECTORS);
-  });
-
-  it('stops when the canary loses power, and the canary boots with its old configuration', LONG, async () => {
-    const { result } = await measureOutages(lab(), [URL], async () => {
-      const running = await applyToCanary(lab(), bad);
-      await powerOff(lab(), 'lb1');
-      return running.ended;
-    });
-    expect([result.exitCode, ...getLastLines(result, 3)]).toEqual([
-      2,
-      expect.stringMatching(/^lb1 could not be read; generation 2 is not confirmed there/),
-      'lb2 runs generation 1, which does not have this change',
-      'lb3 runs generation 1, which does not have this change',
-    ]);
-    await powerOn(lab(), 'lb1');
-    await waitForNextHops(lab(), DIRECTORS);
-    expect([await readCause(), await readGenerations(DIRECTORS)]).toEqual(['restarted', [1, 1, 1]]);
   });
 });

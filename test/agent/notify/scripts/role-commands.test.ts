@@ -3,7 +3,7 @@ import { memfs } from 'memfs';
 import { expect, it } from 'vitest';
 import { NotificationDispatcher } from '../../../../src/agent/notify/dispatcher.ts';
 import { Journal } from '../../../../src/agent/runtime/journal.ts';
-import { formatCommandAlarms } from '../../../../src/model/status/notify-commands.ts';
+import { describeProgress, formatCommandAlarms } from '../../../../src/model/status/notify-commands.ts';
 import { FakeClock } from '../../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../../runtime-fixture.ts';
 import { storedConfig } from '../../stored-config-fixture.ts';
@@ -193,6 +193,7 @@ it('shows a command that waits, and one that ends out of order', async () => {
   await own.become('BACKUP');
   await own.become('MASTER');
   expect(own.state).toMatchObject({ role: 'MASTER', progress: 'waiting', running: { command: 'backup' } });
+  expect(describeProgress(own.state, 0)).toContain('the commands for MASTER wait for the command "backup"');
   wait.resolve({ exitCode: null, output: '', ending: end.promise });
   await own.pass(10);
   expect([own.state.progress, own.state.running.command, own.alarms]).toEqual(['detached', 'backup', []]);
