@@ -1,7 +1,7 @@
 /**
- * Tests the exit codes that scripts rely on. One sshd serves as all hosts; it has a private /run because the cluster
- * lock is stored there. Code 1 means a bug, so its test injects one. Codes 3 and 130 need a cluster: see test/lab,
- * drain-command.test.ts, apply-interrupted.test.ts and maintain-interrupted.test.ts.
+ * Tests the exit codes that scripts rely on. One overlay host serves as all hosts. Code 1 means a bug, so its test
+ * injects one. Codes 3 and 130 need a cluster: see test/lab, drain-command.test.ts, apply-interrupted.test.ts and
+ * maintain-interrupted.test.ts.
  */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -10,9 +10,20 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { acquireLock } from '../../src/controller/cluster/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
-import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
+import type { Sshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';
+import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
+/**
+ * The cluster lock needs a private /run. The host shares this machine's network, so its sysctls are read-only in case
+ * an apply is not refused. It also hides what lvsctl may have installed on this machine.
+ */
+const SETUP = `mount -t tmpfs tmpfs "$root/run"
+mkdir "$root/run/sshd"
+mount --bind -o ro /proc/sys "$root/proc/sys"
+rm -rf "$root"/etc/sysctl.d/*lvsctl* "$root/usr/local/lib/lvsctl"`;
+
+let overlay: OverlayHost;
 let sshd: Sshd;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-codes-'));
 const lvsctl = createLvsctlRunner(folder);
@@ -36,17 +47,17 @@ realservers: { web1: { rip: 10.0.0.3${sysctl} } }
 
 describe('exit code', { tags: ['hosts'] }, () => {
   beforeAll(async () => {
-    const mountPrivateRun = 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "$@"';
-    sshd = await startSshd({ wrap: ['unshare', '-m', 'sh', '-c', mountPrivateRun, 'sh'] });
+    overlay = await startOverlayHost({ setupScript: SETUP });
+    sshd = overlay.sshd;
   });
   afterAll(async () => {
-    await sshd.stop();
+    await overlay.stop();
     rmSync(folder, { recursive: true });
   });
 
   it('0 when there is nothing to change, 2 when there are differences', async () => {
     const same = await lvsctl('plan', topology('same'), '--limit', 'web1');
-    expect(same.exitCode, same.stderr).toBe(0);
+    expect(same.exitCode, same.stdout + same.stderr).toBe(0);
     const other = topology('other', { sysctl: ', sysctl: { net.core.somaxconn: 4097 }' });
     const plan = join(folder, 'a.plan');
     const differs = await lvsctl('plan', other, '--limit', 'realservers', '--diff', '-o', plan);
