@@ -123,9 +123,9 @@ describe('agent requests', () => {
       };
       more();
     });
-    expect((await expectAgentFailure(createAgentClient('lb1', dial).request('GET', '/'))).reason.kind).toBe(
-      'too-large',
-    );
+    // On a busy machine, the default timeout can end the request before the limit does.
+    const request = createAgentClient('lb1', dial).request('GET', '/', undefined, { timeoutMs: 600_000 });
+    expect((await expectAgentFailure(request)).reason.kind).toBe('too-large');
   });
 
   it('ends a pending request on timeout or abort', async () => {
