@@ -60,7 +60,7 @@ function buildCheckState(
   current: ProbeState,
   { plan, nowMs, toEpochMs }: CheckSnapshot,
 ): CheckState {
-  const { sinceMs, ranMs, lastError, latencyMs, weight, falls, certificateUntil } = current;
+  const { sinceMs, ranMs, lastError, latencyMs, weight, falls, failures, certificateUntil } = current;
   const since = toEpochMs(sinceMs);
   const ranAt = ranMs === undefined ? null : toEpochMs(ranMs);
   const spec = plan.probes.get(key);
@@ -75,6 +75,7 @@ function buildCheckState(
     before.since === since &&
     before.ranAt === ranAt &&
     before.lastError === lastError &&
+    before.failures === failures &&
     before.latencyMs === latencyMs &&
     (before.weight ?? null) === weight &&
     before.certificateUntil === certificateUntil;
@@ -84,6 +85,7 @@ function buildCheckState(
   const state: CheckState = { service, realserver, check, verdict, since, ranAt, lastError, latencyMs };
   if (port !== undefined) state.port = port;
   if (role) state.role = true;
+  if (failures !== undefined) state.failures = failures;
   if (weight !== null) state.weight = weight;
   if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
   if (flaps) state.flapping = describeFlapping(spec.timing, falls);

@@ -17,6 +17,8 @@ export const checkState = z.object({
   /** When the last probe with a result started. null if none has run yet. Absent before release 0.8.0. */
   ranAt: z.number().nullable().optional(),
   lastError: z.string().nullable(),
+  /** How many probes have failed since the agent started the check. Absent if none has, and before release 0.29.0. */
+  failures: z.number().int().optional(),
   /** Duration of the last successful probe. */
   latencyMs: z.number().nullable(),
   /** The weight that the check sets for the realserver (`sets_weight`). If absent, the configured weight applies. */

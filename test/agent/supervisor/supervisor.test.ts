@@ -64,7 +64,11 @@ describe('an agent', () => {
       expect(
         agent.lines.filter((line) => line.includes('web1 is down') && line.includes('code=check.realserver_down')),
       ).toHaveLength(1);
-      expect((await agent.state()).checks[0]).toMatchObject({ verdict: 'down', lastError: expect.any(String) });
+      expect((await agent.state()).checks[0]).toMatchObject({
+        verdict: 'down',
+        lastError: expect.any(String),
+        failures: expect.any(Number),
+      });
       servers[0].behaviour = 'serve';
       await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
     },

@@ -71,6 +71,8 @@ export interface CheckState {
    * for five minutes (flap-damping.ts).
    */
   readonly falls: number;
+  /** How many probes have failed. Absent until one has. */
+  readonly failures?: number;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
   readonly weight: number | null;
   /**
@@ -119,7 +121,7 @@ export function updateCheckState(
   useDamping = true,
 ): CheckState {
   const regularMs = Math.max(startedMs + timing.intervalMs, endedMs);
-  const updated = { ...state, ...getResultFields(result), ranMs: startedMs, nextMs: regularMs };
+  const updated = { ...state, ...getResultFields(state, result), ranMs: startedMs, nextMs: regularMs };
   if (timing.suspect) Object.assign(updated, getSuspectFields(state, result, endedMs - startedMs));
   const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
@@ -135,8 +137,8 @@ export function updateCheckState(
 }
 
 /** Returns the fields of the check state that a probe result always updates, even if the status does not change. */
-function getResultFields(result: ProbeResult): Partial<CheckState> {
-  if (!result.ok) return { lastError: result.error };
+function getResultFields({ failures = 0 }: CheckState, result: ProbeResult): Partial<CheckState> {
+  if (!result.ok) return { lastError: result.error, failures: failures + 1 };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }

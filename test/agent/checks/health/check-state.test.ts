@@ -79,6 +79,10 @@ describe('the status of a check', () => {
     expect(play('down', '-++').at(-1)).toMatchObject({ verdict: 'up', lastError: null });
   });
 
+  it('counts the failed probes, also those that change no status', () => {
+    expect(play('up', '+-+--').map(({ failures }) => failures)).toEqual([undefined, 1, 1, 2, 3]);
+  });
+
   it('keeps the weight set by the last success through later failures', () => {
     const next = (state: CheckState, result: ProbeResult) => updateCheckState(state, TIMING, result, 0, 0);
     const failed = { ok: false, latencyMs: 1, error: 'no' } as const;
