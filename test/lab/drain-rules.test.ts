@@ -57,9 +57,19 @@ async function maintainDuringExchange(kind: string, vip: string, port: number, s
   const client = execa(program!, args, { timeout: 200_000 });
   await once(client.stdout, 'data');
   const started = join(folder, `started-${kind}-${vip}-${port}`);
-  const maintenance = startLvsctl(lab(), ['maintain', 'web1', ...scope, '--local', `touch ${started}`, '-t', topology]);
+  const maintenance = startLvsctl(lab(), [
+    'maintain',
+    'web1',
+    ...scope,
+    '--local',
+    `touch ${started}`,
+    '--min-healthy',
+    '1s',
+    '-t',
+    topology,
+  ]);
   // Unchanged progress is printed every ten seconds.
-  const waiting = String.raw`web1: step 1/4, draining \(9m\d\ds left\): 1 connection left`;
+  const waiting = String.raw`web1: step 1/5, draining \(9m\d\ds left\): 1 connection left`;
   await maintenance.waitForStderr(new RegExp(`${waiting}[^]*${waiting}`));
   expect(existsSync(started)).toBe(false);
   await sh(lab(), 'web1', 'touch /run/release');

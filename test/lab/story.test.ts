@@ -111,7 +111,7 @@ it('maintains both realservers without a failed request, although clients have v
   // A request that reached the host in the pause would be refused.
   const command = 'systemctl stop nginx; sleep 0.5; systemctl start nginx; touch /run/maintained';
   const { hosts } = await withoutFailedRequests(lab(), [URLS.dr, URLS.nat], () =>
-    run(0, 'maintain', 'web*', '--run', command),
+    run(0, 'maintain', 'web*', '--run', command, '--min-healthy', '2s'),
   );
   const drain = { outcome: 'empty', rules: Array(3).fill({ rule: 'sockets' }) };
   expect(hosts).toMatchObject([{ drain }, { drain }]);

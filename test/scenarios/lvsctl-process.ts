@@ -70,3 +70,8 @@ export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<s
     kill: (signal = 'SIGKILL') => void child.kill(signal),
   };
 }
+
+/** Saves the 30 seconds for which `maintain` holds its first batch, unless the arguments set a time. */
+export function withoutHold(args: readonly string[]): readonly string[] {
+  return args[0] === 'maintain' && !args.includes('--min-healthy') ? [...args, '--min-healthy', '0s'] : args;
+}

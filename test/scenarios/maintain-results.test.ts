@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { startBuiltLvsctl } from './lvsctl-process.ts';
+import { startBuiltLvsctl, withoutHold } from './lvsctl-process.ts';
 import { SshDirector } from './ssh-director.ts';
 import { startSshProxy } from './ssh-proxy.ts';
 
@@ -25,7 +25,7 @@ let proxies = [];
 
 function lvsctl(...args) {
   const files = ['-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')];
-  const running = startBuiltLvsctl([...args, ...files], { NO_COLOR: '1', XDG_STATE_HOME: folder });
+  const running = startBuiltLvsctl([...withoutHold(args), ...files], { NO_COLOR: '1', XDG_STATE_HOME: folder });
   onTestFinished(() => running.kill());
   return running;
 }
@@ -88,6 +88,39 @@ describe('lvsctl maintain', { tags: ['hosts'] }, () => {
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/^web1 .* changed=0 .* skipped=1 .*\nweb2 .* changed=1 .* skipped=0/m);
     expect(stderr).toMatch(/web1: skipped: an earlier run finished the work \d+s ago; to repeat it, add --again/);
+  });
+
+  it('runs --only-if, --gate and --undo on the controller, and says which host has which release', async () => {
+    const { exitCode, stdout, stderr } = await lvsctl(
+      'maintain',
+      'web1',
+      'web2',
+      'web3',
+      'web4',
+      '--json',
+      '--local',
+      'echo $LVS_HOSTS',
+      '--only-if',
+      '[ $LVS_HOSTS != web1 ]',
+      '--undo',
+      'echo $LVS_HOSTS',
+      '--gate',
+      'echo "[$LVS_HOSTS]"; [ "$LVS_HOSTS" != web3 ]',
+    ).ended;
+    expect(stderr.match(/^\S+\| .*/gm).join()).toBe(
+      'gate| [],local| web2,gate| [web2],local| web3,gate| [web3],undo| web3',
+    );
+    expect([exitCode, await listDrained(), JSON.parse(stdout).hosts]).toMatchObject([
+      3,
+      [],
+      [
+        { host: 'web1', outcome: 'done', work: 'not needed', skipped: true },
+        { host: 'web2', outcome: 'done', work: 'done' },
+        { host: 'web3', outcome: 'unhealthy', work: 'undone' },
+        { host: 'web4', outcome: 'not begun' },
+      ],
+    ]);
+    expect(stderr).toContain('hint: new release: web2; old release: web3, web4; skipped by --only-if: web1\n');
   });
 
   it('M7: opens one new connection if one is lost during a batch of 25 hosts', async () => {

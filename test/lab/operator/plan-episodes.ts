@@ -19,16 +19,16 @@ const MOMENTS = {
   failover: [[/(lb\d): handing /, DIRECTORS]],
   withdraw: [[/(lb\d): withdrawn; waiting/, DIRECTORS]],
   'maintain a realserver': [
-    [/web1: step 1\/4/, DIRECTORS],
-    [/web1: step 2\/4.*running the command/, [...DIRECTORS, 'web1']],
-    [/web1: step 3\/4/, DIRECTORS],
-    [/web1: step 4\/4/, [...DIRECTORS, 'web1']],
+    [/web1: step 1\/5/, DIRECTORS],
+    [/web1: step 2\/5.*running the command/, [...DIRECTORS, 'web1']],
+    [/web1: step 3\/5/, DIRECTORS],
+    [/web1: step 4\/5/, [...DIRECTORS, 'web1']],
   ],
   'maintain a director': [
-    [/(lb\d): step 1\/4/, DIRECTORS],
-    [/(lb\d): step 2\/4.*running the command/, DIRECTORS],
-    [/(lb\d): step 3\/4/, DIRECTORS],
-    [/(lb\d): step 4\/4/, DIRECTORS],
+    [/(lb\d): step 1\/5/, DIRECTORS],
+    [/(lb\d): step 2\/5.*running the command/, DIRECTORS],
+    [/(lb\d): step 3\/5/, DIRECTORS],
+    [/(lb\d): step 4\/5/, DIRECTORS],
   ],
 };
 

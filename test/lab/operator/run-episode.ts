@@ -105,7 +105,16 @@ export class EpisodeCluster {
   async #prepare(kind, serving) {
     const marker = `/root/maintained-${++this.#count}`;
     const maintain = (host, work) => ({
-      args: ['maintain', host, '--run', `${work}; touch ${marker}; sync`, '--on-drain-timeout', 'continue'],
+      args: [
+        'maintain',
+        host,
+        '--run',
+        `${work}; touch ${marker}; sync`,
+        '--on-drain-timeout',
+        'continue',
+        '--min-healthy',
+        '2s',
+      ],
       expectEffect: async () => {
         await sh(this.lab, host, `test -e ${marker}`);
         await this.#expectServed(REALSERVERS);

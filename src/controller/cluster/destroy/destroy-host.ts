@@ -160,7 +160,7 @@ const STATE_FOLDER = '/var/lib/lvsctl';
  */
 const REMOVE_LEFTOVERS_SCRIPT = `if [ ! -e ${MANAGED_PATHS.shares} ]; then
   rm -f ${HOST_LOG} ${HOST_LOG}.1 ${ROUTE_TRIAL_FILE}.*
-  rm -rf ${STATE_FOLDER}/maintenance
+  rm -rf ${STATE_FOLDER}/maintenance ${STATE_FOLDER}/maintenance.*
   systemctl reset-failed ${REALSERVER_UNIT} 2>/dev/null
   rmdir ${STATE_FOLDER}/notified ${STATE_FOLDER} ${getFolder(MANAGED_PATHS.shares)} ${getFolder(MANAGED_PATHS.networkd)} 2>/dev/null
 fi

@@ -10,6 +10,7 @@ import {
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers, isManualWeight } from '../../../model/status/drain.ts';
 
@@ -133,6 +134,30 @@ export function findDrainObjections(
       );
       const current = withOverriddenWeights(service, state.overrides);
       return findServiceObjections(current, leaving, findServingRealservers(state, service.name));
+    }),
+  );
+}
+
+/**
+ * Lists the services whose other realservers lack the quorum. Unlike {@link findDrainObjections}, it also judges a
+ * target that is already drained or down.
+ * @param couldServe - whether the service misses the target
+ */
+export function findQuorumGaps(
+  config: Config,
+  states: readonly AgentState[],
+  targets: readonly DrainTarget[],
+  couldServe: (state: AgentState, realserver: string, service: string) => boolean = () => true,
+): string[] {
+  return collectObjections(states, (state) =>
+    selectDirectorConfig(config, state.director).services.flatMap((service) => {
+      if (state.waiting?.includes(service.name)) return [];
+      const names = targets.filter(isDrainedFrom(service)).map(({ realserver }) => realserver);
+      const leaving = new Set(names.filter((name) => couldServe(state, name, service.name)));
+      const serving = findServingRealservers(state, service.name);
+      for (const realserver of service.realservers)
+        if (leaving.has(realserver.name)) serving.add(getDestinationLabel(service, realserver));
+      return findServiceObjections(withOverriddenWeights(service, state.overrides), leaving, serving);
     }),
   );
 }

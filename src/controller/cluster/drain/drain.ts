@@ -40,6 +40,8 @@ export interface DrainOptions {
   readonly note: (message: string) => void;
   readonly doing: (realserver: string, what: string) => void;
   readonly stopping: () => boolean;
+  /** Ends the wait like `stopping`, but decides from the states of each poll. */
+  readonly isHarmful?: (states: readonly AgentState[]) => boolean;
   /**
    * The clock for polling.
    * @default the system clock
@@ -153,7 +155,7 @@ const CONFIRMATION_MS = 10_000;
 
 /** Returns the outcome of a realserver's drain, or null while the drain is still in progress. */
 function getOutcome(
-  { config, broadcast, waitMs, onTimeout, stopping }: RunningDrain,
+  { config, broadcast, waitMs, onTimeout, stopping, isHarmful }: RunningDrain,
   target: DrainTarget,
   count: RemainingClients | undefined,
   elapsedMs: number,
@@ -163,6 +165,7 @@ function getOutcome(
   const states = broadcast.states();
   if (states.some((state) => !isDrainedAt(state, target))) return 'ended';
   if (waitMs === null || count === undefined) return 'drained';
+  if (isHarmful?.(states)) return 'interrupted';
   const isClosed = getsNoNewClients(broadcast, target);
   if (isClosed && count.isEmpty) return 'empty';
   if (stopping()) return 'interrupted';

@@ -42,6 +42,24 @@ ${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo "done $at"; fi`;
 
 /**
+ * A script that prints `begun` if the command was started within the last day. Its arguments are the work folder
+ * and the command.
+ */
+export const IS_BEGUN_SCRIPT = `d=$1
+shift
+${WAS_DONE_FUNCTION}
+if same "$1" && [ -n "$(find "$d/command" -mmin -1440)" ]; then echo begun; fi`;
+
+/**
+ * A script that saves the output of another command beside the work folder, before START_SCRIPT deletes it. Its
+ * arguments are the work folder and the next command.
+ */
+export const KEEP_OUTPUT_SCRIPT = `d=$1
+shift
+${WAS_DONE_FUNCTION}
+same "$1" || [ ! -e "$d/output" ] || ln -f "$d/output" "$d.failed"`;
+
+/**
  * A script that marks the command as successful without running it. The script writes the files that START_SCRIPT
  * leaves after a success. Its arguments are the work folder, the command, and the current time in epoch seconds.
  */

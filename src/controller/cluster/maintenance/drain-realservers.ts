@@ -19,7 +19,7 @@ const MAX_ATTEMPTS = 5;
 const RETRY_MS = 1_000;
 
 export interface MaintenanceDrainOptions
-  extends Pick<DrainOptions, 'config' | 'owner' | 'onTimeout' | 'openRealserver' | 'note' | 'doing' | 'stopping'> {
+  extends Omit<DrainOptions, 'targets' | 'requests' | 'directors' | 'absent' | 'waitMs'> {
   readonly connections: DirectorConnections;
   /** A description of the maintenance work. This text becomes part of the reason that is stored with the drain. */
   readonly what: string;

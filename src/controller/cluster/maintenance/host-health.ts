@@ -100,6 +100,13 @@ export function listExcusedTrackers(states: readonly AgentState[], director: str
   return new Set(all.filter((own) => own.director === director && isExcused(own)).map(toTrackerKey));
 }
 
+/** Lists the trackers of the VIPs that the director serves, with their states. */
+export function listServingTrackers(state: AgentState): { readonly key: string; readonly isDown: boolean }[] {
+  return listOwnedTrackers(state).flatMap((own) =>
+    own.isServing ? { key: toTrackerKey(own), isDown: own.tracker.isDown } : [],
+  );
+}
+
 function toTrackerKey({ owner, tracker }: OwnedTracker): string {
   return `${owner} ${tracker.kind} ${tracker.name}`;
 }

@@ -7,7 +7,6 @@
  */
 
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
-import { hasRoleCheck } from '../../../model/config/roles-and-standbys.ts';
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { isRead, isUnread, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
 import type { RealserverDrainResult } from '../drain/drain.ts';
@@ -15,14 +14,12 @@ import { findMaintenanceDrains, formatMaintenanceReason } from '../drain/mainten
 import type { FailoverMove } from '../failover/failover-move.ts';
 import { listDrainTargets, type MaintainedHost } from './batches.ts';
 import { type DirectorWait, fetchAllStates, fetchAllViews } from './director-connections.ts';
+import { createHarmFinder } from './drain-harm.ts';
 import { drainForMaintenance, undrainAfterMaintenance } from './drain-realservers.ts';
 import { listExcusedTrackers } from './host-health.ts';
 import type { MaintenanceOptions } from './maintenance-options.ts';
 import type { HostProblem } from './maintenance-verifier.ts';
 import { evacuateDirector } from './move-master-roles.ts';
-import { findRoleObjections } from './role-holders.ts';
-import { formatStepNumber } from './step-progress.ts';
-import { waitUntilReady } from './wait-until-ready.ts';
 import {
   announceAfterMaintenance,
   checkWithdrawal,
@@ -43,6 +40,15 @@ export interface Leftovers {
   readonly unread: readonly UnreadDirector[];
 }
 
+export interface TakeOutRequest {
+  /** Describes the work, for the reason of the drain. */
+  readonly what: string;
+  readonly doing: (host: string, what: string) => void;
+  readonly stopping: () => boolean;
+  /** Runs once the hosts have no client, and before `stopping` is asked for the last time. */
+  readonly beforeWork?: () => Promise<void>;
+}
+
 /** Lists the hosts that a maintenance has drained or withdrawn. */
 export function listHostsOutOfService(states: readonly AgentState[]): Set<string> {
   return new Set([
@@ -53,8 +59,8 @@ export function listHostsOutOfService(states: readonly AgentState[]): Set<string
 
 export class HostLifeCycle {
   readonly #run: MaintenanceOptions;
-  /** The hosts that this run has begun to take out, until every director has confirmed their return. */
-  readonly #out = new Map<MaintainedHost, { readonly since: number; readonly isInherited: boolean }>();
+  /** When this run began to take out each host, until every director has confirmed their return. */
+  readonly #out = new Map<MaintainedHost, number>();
   readonly #moved: MovedRole[] = [];
   readonly #excusedTrackers = new Map<string, ReadonlySet<string>>();
 
@@ -62,31 +68,45 @@ export class HostLifeCycle {
     this.#run = run;
   }
 
+  /** The hosts that this run has taken out of service, or is taking out. */
+  get out(): MaintainedHost[] {
+    return [...this.#out.keys()];
+  }
+
+  /** Returns the trackers that were down before the host was taken out (`listExcusedTrackers`). */
+  getExcusedTrackers(host: string): ReadonlySet<string> {
+    return this.#excusedTrackers.get(host) ?? new Set();
+  }
+
   /**
    * Drains the hosts, moves their MASTER roles and withdraws them. If the work may not start, also because of an
    * exception, this is undone.
    * @returns the drains once the work may start, otherwise the reason why it may not
    */
-  async takeOut(hosts: readonly MaintainedHost[]): Promise<readonly RealserverDrainResult[] | HostProblem> {
+  async takeOut(
+    hosts: readonly MaintainedHost[],
+    request: TakeOutRequest,
+  ): Promise<readonly RealserverDrainResult[] | HostProblem> {
     const states = await fetchAllStates(toDirectorWait(this.#run));
     const earlier = listHostsOutOfService(states);
-    for (const { name } of hosts) this.#excusedTrackers.set(name, listExcusedTrackers(states, name));
-    for (const host of hosts) this.#out.set(host, { since: Date.now(), isInherited: earlier.has(host.name) });
+    for (const { name } of hosts)
+      if (!this.#excusedTrackers.has(name)) this.#excusedTrackers.set(name, listExcusedTrackers(states, name));
+    for (const host of hosts) this.#out.set(host, Date.now());
+    const own = hosts.filter((host) => !earlier.has(host.name));
     let isOut = false;
     try {
-      const result = await this.#removeTraffic(hosts);
+      const findHarm = createHarmFinder(this.#run.config, states, listDrainTargets(hosts));
+      const result = await this.#removeTraffic(hosts, request, findHarm);
       isOut = !('why' in result);
       return result;
     } finally {
-      if (!isOut) await this.#undo(hosts.filter((host) => !this.#out.get(host)?.isInherited));
+      if (!isOut) await this.#undo(own);
     }
   }
 
-  /** @returns null once the host has passed its tests and is in service, otherwise the reason why it is not */
-  async testAndReturn(host: MaintainedHost): Promise<HostProblem | null> {
+  /** @returns null once the host is in service, otherwise the reason why it is not */
+  async putBack(host: MaintainedHost): Promise<HostProblem | null> {
     const run = this.#run;
-    const problem = await waitUntilReady(run, host, this.#excusedTrackers.get(host.name) ?? new Set());
-    if (problem !== null) return problem;
     // The first Ctrl-C lets the host return.
     const wait = { ...toDirectorWait(run), stopping: () => run.signal.aborted };
     for (const note of await undrainAfterMaintenance(run, await fetchAllViews(wait), listDrainTargets([host])))
@@ -108,7 +128,7 @@ export class HostLifeCycle {
       findMaintenanceDrains(states),
       findMaintenanceWithdrawals(states),
     ];
-    for (const [{ name, drainTarget }, { since }] of unread.length === 0 ? [] : this.#out) {
+    for (const [{ name, drainTarget }, since] of unread.length === 0 ? [] : this.#out) {
       const request = { owner, since, reason: formatMaintenanceReason(work.what) };
       if (drainTarget !== null && !drained.some(({ realserver }) => realserver === name))
         drained.push({ realserver: name, ...request });
@@ -118,36 +138,37 @@ export class HostLifeCycle {
     return { drained, withdrawn, moved: this.#moved, unread };
   }
 
-  async #removeTraffic(hosts: readonly MaintainedHost[]): Promise<readonly RealserverDrainResult[] | HostProblem> {
+  async #removeTraffic(
+    hosts: readonly MaintainedHost[],
+    { what, doing, stopping, beforeWork }: TakeOutRequest,
+    findHarm: (states: readonly AgentState[]) => string | null,
+  ): Promise<readonly RealserverDrainResult[] | HostProblem> {
     const run = this.#run;
-    const { owner, reporter, stopping, verifier, work } = run;
-    const context = {
-      ...run,
-      doing: (host: string, what: string): void => reporter.doing(host, `${formatStepNumber('draining')}, ${what}`),
-      warn: reporter.warn,
-      timeoutMs: run.drainTimeoutMs ?? run.timeoutMs,
+    const { owner, reporter, verifier } = run;
+    const context = { ...run, doing, stopping, warn: reporter.warn, timeoutMs: run.drainTimeoutMs ?? run.timeoutMs };
+    let harm: string | null = null;
+    const isHarmful = (states: readonly AgentState[]): boolean => {
+      harm ??= findHarm(states);
+      return harm !== null;
     };
     const drains = await drainForMaintenance(
-      { ...context, onTimeout: run.onDrainTimeout, note: reporter.line, what: work.what },
+      { ...context, onTimeout: run.onDrainTimeout, note: reporter.line, what, isHarmful },
       listDrainTargets(hosts),
     );
-    if ('why' in drains) return drains;
+    if ('why' in drains) return harm === null ? drains : { why: harm, hints: [] };
     const onMoved = ({ instances, from, to }: FailoverMove): void => void this.#moved.push({ instances, from, to });
     for (const { name } of hosts.filter(({ isDirector }) => isDirector && !stopping())) {
       const own = { ...context, director: name };
       const blocker =
         (await checkWithdrawal(own, verifier)) ??
         (await evacuateDirector({ ...own, resyncTimeoutMs: run.timeoutMs, onMoved })) ??
-        (stopping() ? null : await withdrawForMaintenance(own, owner, work.what));
+        (stopping() ? null : await withdrawForMaintenance(own, owner, what));
       if (blocker !== null) return blocker;
     }
+    if (!stopping()) await beforeWork?.();
     if (stopping()) return { why: 'interrupted', hints: [] };
-    // A role can move to a host while it drains.
-    const targets = run.config.services.some(({ realservers }) => realservers.some(hasRoleCheck))
-      ? listDrainTargets(hosts)
-      : [];
-    const [why] = targets.length === 0 ? [] : findRoleObjections(await fetchAllStates(toDirectorWait(run)), targets);
-    return why === undefined ? drains : { why, hints: [] };
+    const why = drains.length === 0 ? null : findHarm(await fetchAllStates(toDirectorWait(run)));
+    return why === null ? drains : { why, hints: [] };
   }
 
   /** It does not wait for a director that is unread, because peer sync brings it the end of a drain. */

@@ -4,7 +4,13 @@
  */
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { HostError } from '../host-failure.ts';
-import { CLEAN_UP_SCRIPT, IS_FINISHED_SCRIPT, MARK_DONE_SCRIPT, WORK_FOLDER } from './detached-command.ts';
+import {
+  CLEAN_UP_SCRIPT,
+  IS_BEGUN_SCRIPT,
+  IS_FINISHED_SCRIPT,
+  MARK_DONE_SCRIPT,
+  WORK_FOLDER,
+} from './detached-command.ts';
 import type { MaintenanceWork } from './maintenance-task.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -17,9 +23,9 @@ export function getEpochSeconds(): string {
 /** An SSH connection to one host. If the connection breaks, it is reopened when it is next needed. */
 export class HostSession {
   readonly host: string;
+  readonly folder: string;
   readonly #target: HostConnection | undefined;
   readonly #connect: Connect;
-  readonly #folder: string;
   readonly #abort: { readonly signal?: AbortSignal };
   #connection: Connection | null = null;
 
@@ -38,7 +44,7 @@ export class HostSession {
     this.host = host;
     this.#target = target;
     this.#connect = connect;
-    this.#folder = folder;
+    this.folder = folder;
   }
 
   /**
@@ -48,7 +54,7 @@ export class HostSession {
   async run(script: string, ...args: readonly string[]): Promise<string> {
     if (this.#target === undefined) throw new HostError(this.host, 'no SSH connection settings for this host');
     this.#connection ??= await this.#connect(this.#target, { ...this.#abort, connectTimeoutMs: CONNECT_TIMEOUT_MS });
-    const argv = ['/bin/sh', '-c', script, 'sh', this.#folder, ...args];
+    const argv = ['/bin/sh', '-c', script, 'sh', this.folder, ...args];
     const steps = [{ name: 'maintenance', commands: [{ kind: 'run', argv } as const] }];
     try {
       const result = await this.#connection.runScript(steps, { ...this.#abort, timeoutMs: 15_000 });
@@ -110,7 +116,7 @@ export class HostSessions {
 export function createCompletionRecords(
   work: string,
   sessions: HostSessions,
-): Pick<MaintenanceWork, 'finished' | 'forget'> {
+): Pick<MaintenanceWork, 'finished' | 'begun' | 'forget'> {
   return {
     async finished(names) {
       const outputs = await sessions.each(names, (session) =>
@@ -122,6 +128,10 @@ export function createCompletionRecords(
           return seconds === undefined ? [] : [[name, Number(seconds) * 1000] as const];
         }),
       );
+    },
+    async begun(names) {
+      const outputs = await sessions.each(names, (session) => session.run(IS_BEGUN_SCRIPT, work).catch(() => ''));
+      return names.filter((name) => /^begun$/m.test(outputs.get(name) ?? ''));
     },
     async forget(names) {
       await sessions.each(names, (session) => session.run(CLEAN_UP_SCRIPT).catch(() => ''));

@@ -3,7 +3,7 @@
  * session, and writes its output and exit status to a folder on the controller. It therefore outlives a killed lvsctl,
  * and the next run can wait for its result. The cluster lock keeps two runs from using the folder at the same time.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   accessSync,
@@ -115,6 +115,12 @@ export class LocalJobs {
       child.stdin?.end();
     }
   }
+}
+
+/** Lets the controller's shell read a command without running it. */
+export function findSyntaxError(command: string): string | null {
+  const { status, stderr } = spawnSync('/bin/sh', ['-n'], { input: command, encoding: 'utf8', timeout: 5_000 });
+  return status ? stderr.replace(/^\/bin\/sh: /, '').replace(/\n.*/s, '') : null;
 }
 
 export function getOutputPath({ folder }: Pick<LocalJob, 'folder'>): string {

@@ -6,7 +6,7 @@ import type { OpenRealserver } from '../drain/realserver-sockets.ts';
 import type { PollClock } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import type { DirectorConnections } from './director-connections.ts';
-import type { MaintenanceWork } from './maintenance-task.ts';
+import type { MaintenanceWork, Perform, WorkContext, WorkResult } from './maintenance-task.ts';
 import type { MaintenanceVerifier } from './maintenance-verifier.ts';
 
 export interface MaintenanceOptions {
@@ -14,6 +14,14 @@ export interface MaintenanceOptions {
   readonly hosts: readonly MaintainedHost[];
   readonly connections: DirectorConnections;
   readonly work: MaintenanceWork;
+  /** Runs on a host that has failed. */
+  readonly undo: MaintenanceWork | null;
+  /** Succeeds for a host that needs the work, and exits with code 1 for one that does not. */
+  readonly onlyIf: Perform | null;
+  /** Gets the hosts of the batch that has just served, or none before the first batch. */
+  readonly gate: ((hosts: readonly string[], context: WorkContext) => Promise<WorkResult>) | null;
+  /** How long each batch must serve. If null, only the first batch must, for 30 seconds. */
+  readonly minHealthyMs: number | null;
   readonly verifier: MaintenanceVerifier;
   readonly owner: string;
   readonly serial: readonly BatchSize[];

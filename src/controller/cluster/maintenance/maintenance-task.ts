@@ -4,17 +4,22 @@ import type { PollClock } from '../poll-clock.ts';
 
 export type WorkResult =
   | { readonly outcome: 'done'; readonly note: string | null }
-  | { readonly outcome: 'failed'; readonly failure: HostFailure }
+  /** `status` is the exit status of a command that has run to its end. */
+  | { readonly outcome: 'failed'; readonly failure: HostFailure; readonly status?: number }
   /** lvsctl stopped waiting. The work may still be running on the host. */
   | { readonly outcome: 'left'; readonly note: string };
+
+/** Runs a command or a playbook for the hosts. Failures of hosts are returned, not thrown. */
+export type Perform = (hosts: readonly string[], context: WorkContext) => Promise<ReadonlyMap<string, WorkResult>>;
 
 export interface MaintenanceWork {
   /** Describes the work, for progress output and `lvsctl status`. */
   readonly what: string;
   /** Returns when an earlier run completed the work on each host, in epoch ms. The host may not have passed its tests. */
   finished(hosts: readonly string[]): Promise<ReadonlyMap<string, number>>;
-  /** Performs the maintenance work on the hosts. Failures of hosts are returned, not thrown. */
-  perform(hosts: readonly string[], context: WorkContext): Promise<ReadonlyMap<string, WorkResult>>;
+  /** Lists the hosts on which an earlier run started the work within the last day, whatever its result. */
+  begun(hosts: readonly string[]): Promise<readonly string[]>;
+  readonly perform: Perform;
   /** Deletes the files that mark the work as done on the hosts. Called after a complete run. */
   forget(hosts: readonly string[]): Promise<void>;
 }

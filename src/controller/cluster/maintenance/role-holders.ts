@@ -1,6 +1,6 @@
 /** Keeps the only holder of a role, such as a database primary, out of a maintenance. Does no I/O. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { findServingRealservers } from '../../../model/status/drain.ts';
+import { findActiveDrain, findServingRealservers } from '../../../model/status/drain.ts';
 import { findStandbys, isListed, lacksRole, listRoleHolders } from '../../../model/status/roles-and-standbys.ts';
 import type { DrainTarget } from '../drain/drain-plan.ts';
 import { listServiceChecks } from '../verify/service-lookup.ts';
@@ -21,6 +21,18 @@ export function findRoleObjections(states: readonly AgentState[], targets: reado
       (service) =>
         `${target.realserver} is the only realserver with the role in service ${service}; switch the role over to another realserver, then run the same command again`,
     ),
+  );
+}
+
+/** Describes the services that have no realserver, because a drained target has got their role. */
+export function findDrainedRoles(states: readonly AgentState[], targets: readonly DrainTarget[]): string[] {
+  return targets.flatMap(({ realserver, ...target }) =>
+    listOnlyRoles(states, { realserver, ...target })
+      .filter((service) => states.some((state) => findActiveDrain(state, realserver, service) !== undefined))
+      .map(
+        (service) =>
+          `service ${service} serves no client, because only ${realserver} has its role, and ${realserver} is drained with unfinished work; run lvsctl undrain ${realserver}, or switch the role over to another realserver`,
+      ),
   );
 }
 

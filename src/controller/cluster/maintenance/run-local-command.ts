@@ -1,5 +1,6 @@
 /** Runs a shell command on the controller, once for each drained batch, as the maintenance work. */
 import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { StringDecoder } from 'node:string_decoder';
 import { createHostFailure, HostError } from '../host-failure.ts';
@@ -22,7 +23,7 @@ export interface LocalCommand {
 }
 
 export function createLocalWork(local: LocalCommand, jobs: LocalJobs): MaintenanceWork {
-  const { command, environment, onOutput } = local;
+  const { command, onOutput } = local;
   const work = identifyWork(local);
   return {
     what: command,
@@ -35,10 +36,12 @@ export function createLocalWork(local: LocalCommand, jobs: LocalJobs): Maintenan
         }),
       );
     },
+    begun: async (hosts) => hosts.filter((host) => jobs.find([host]).some((job) => job.work === work && isRecent(job))),
     forget: async (hosts) => jobs.forget(hosts),
     async perform(hosts, context) {
-      const follow = (job: LocalJob, what: string): Promise<BatchResult> => {
-        for (const host of hosts) if (job.hosts.includes(host)) context.doing(host, what);
+      const follow = (job: LocalJob): Promise<BatchResult> => {
+        for (const host of hosts.filter((name) => job.hosts.includes(name)))
+          context.doing(host, 'waiting for the command that an earlier run started');
         return followJob(job, onOutput, context);
       };
       const results = new Map<string, WorkResult>();
@@ -46,28 +49,54 @@ export function createLocalWork(local: LocalCommand, jobs: LocalJobs): Maintenan
         for (const host of names) if (hosts.includes(host)) results.set(host, toResult(host));
       };
       for (const job of jobs.find(hosts).filter((candidate) => candidate.work === work)) {
-        if (readJobState(job).kind === 'running')
-          record(job.hosts, await follow(job, 'waiting for the command that an earlier run started'));
+        if (readJobState(job).kind === 'running') record(job.hosts, await follow(job));
         else if (findRecentSuccess(job) !== null)
           record(job.hosts, () => ({ outcome: 'done', note: 'the command already succeeded in an earlier run' }));
       }
       const rest = hosts.filter((host) => !results.has(host));
-      if (rest.length === 0) return results;
-      const start = async (): Promise<BatchResult> => {
-        const blocked = await waitForEarlierJobs(jobs, rest, context);
-        if (blocked !== null) return blocked;
-        const job = await jobs.start({
-          work,
-          command,
-          hosts: rest,
-          environment: { ...environment, LVS_HOSTS: rest.join(',') },
-        });
-        return follow(job, 'running the command on the controller');
-      };
-      record(rest, await start().catch((error: Error) => fail(`cannot run the command: ${error.message}`)));
+      if (rest.length > 0) record(rest, await runJob(local, jobs, rest, rest, context));
       return results;
     },
   };
+}
+
+/**
+ * Runs a command whose result is never reused.
+ * @param option - takes the place of a host name in the record of the job
+ */
+export async function askLocally(
+  local: LocalCommand,
+  jobs: LocalJobs,
+  option: `--${string}`,
+  hosts: readonly string[],
+  context: WorkContext,
+): Promise<WorkResult> {
+  prepareFolder(jobs);
+  const doing = (_option: string, what: string): void => hosts.forEach((host) => void context.doing(host, what));
+  return (await runJob(local, jobs, [option], hosts, { ...context, doing }))(hosts.join(', '));
+}
+
+/**
+ * @param owners - the names under which the job is recorded; it waits for their earlier jobs
+ * @param hosts - the value of LVS_HOSTS
+ */
+async function runJob(
+  local: LocalCommand,
+  jobs: LocalJobs,
+  owners: readonly string[],
+  hosts: readonly string[],
+  context: WorkContext,
+): Promise<BatchResult> {
+  try {
+    const blocked = await waitForEarlierJobs(jobs, owners, context);
+    if (blocked !== null) return blocked;
+    const environment = { ...local.environment, LVS_HOSTS: hosts.join(',') };
+    const job = await jobs.start({ work: identifyWork(local), command: local.command, hosts: owners, environment });
+    for (const owner of owners) context.doing(owner, 'running the command on the controller');
+    return await followJob(job, local.onOutput, context);
+  } catch (error) {
+    return fail(`cannot run the command: ${(error as Error).message}`);
+  }
 }
 
 /** Makes other maintenance work wait for a local command that a killed run left running for the same hosts. */
@@ -108,6 +137,10 @@ function findRecentSuccess(job: LocalJob): number | null {
   const state = readJobState(job);
   if (state.kind !== 'ended' || state.status !== 0) return null;
   return Date.now() - state.endedAtMs < RESULT_LIFETIME_MS ? state.endedAtMs : null;
+}
+
+function isRecent({ folder }: LocalJob): boolean {
+  return Date.now() - statSync(folder).mtimeMs < RESULT_LIFETIME_MS;
 }
 
 /** The result of a job, which is the same for all its hosts. */
@@ -189,5 +222,6 @@ async function followJob(
 function toBatchResult(state: JobState, lastLine: string | null, hint: string): BatchResult {
   if (state.kind === 'ended' && state.status === 0) return () => ({ outcome: 'done', note: null });
   const why = state.kind === 'ended' ? `the command exited with code ${state.status}` : 'the command was killed';
-  return fail(lastLine === null ? why : `${why}: ${lastLine.trim()}`, hint);
+  const toResult = fail(lastLine === null ? why : `${why}: ${lastLine.trim()}`, hint);
+  return (host) => ({ ...toResult(host), ...(state.kind === 'ended' && { status: state.status }) });
 }

@@ -1,19 +1,20 @@
 /** Runs a shell command on a drained host as the maintenance work. The command may reboot the host. */
 
-import { HostError, toHostFailure } from '../host-failure.ts';
+import { createHostFailure, HostError, toHostFailure } from '../host-failure.ts';
 import { pollUntil } from '../poll-clock.ts';
 import {
+  CLEAN_UP_SCRIPT,
   type CommandState,
   type CommandStatus,
   classifyCommandStatus,
+  KEEP_OUTPUT_SCRIPT,
   POLL_SCRIPT,
   parseCommandStatus,
   START_SCRIPT,
-  WORK_FOLDER,
 } from './detached-command.ts';
 import { createCompletionRecords, getEpochSeconds, type HostSession, type HostSessions } from './host-sessions.ts';
 import { LineBuffer } from './line-buffer.ts';
-import type { MaintenanceWork, WorkContext, WorkResult } from './maintenance-task.ts';
+import type { MaintenanceWork, Perform, WorkContext, WorkResult } from './maintenance-task.ts';
 
 const POLL_MS = 1_000;
 
@@ -24,6 +25,37 @@ export function createCommandWork(command: string, sessions: HostSessions): Main
       sessions.each(names, (session) => runOnHost(session, command, context), { signal: context.signal }),
     ...createCompletionRecords(command, sessions),
   };
+}
+
+/** Like {@link createCommandWork}, but keeps the output of the command that it replaces. */
+export function createCommandUndo(command: string, sessions: HostSessions): MaintenanceWork {
+  const work = createCommandWork(command, sessions);
+  return {
+    ...work,
+    async perform(names, context) {
+      // If the host does not answer, the command reports that.
+      const keep = (session: HostSession) => session.run(KEEP_OUTPUT_SCRIPT, command).catch(() => '');
+      await sessions.each(names, keep, { signal: context.signal });
+      return work.perform(names, context);
+    },
+  };
+}
+
+/** Runs a command whose result is never reused. Its sessions need another folder than those of the work. */
+export function createCommandQuestion(command: string, sessions: HostSessions): Perform {
+  const ask = async (session: HostSession, context: WorkContext): Promise<WorkResult> => {
+    await session.run(CLEAN_UP_SCRIPT);
+    return runOnHost(session, command, context);
+  };
+  return (names, context) =>
+    sessions.each(
+      names,
+      (session) =>
+        ask(session, context).catch(
+          (error: unknown): WorkResult => ({ outcome: 'failed', failure: toHostFailure(session.host, error) }),
+        ),
+      { signal: context.signal },
+    );
 }
 
 async function runOnHost(session: HostSession, command: string, context: WorkContext): Promise<WorkResult> {
@@ -71,7 +103,7 @@ async function waitForCommand(
     lineBuffer.append(status.output);
     const state = classifyCommandStatus(status, bootId);
     const activity = state.kind === 'rebooting' ? 'shutting down' : 'running the command';
-    return { status, end: toWorkResult(host, state, lineBuffer.last), activity };
+    return { status, end: toWorkResult(session, state, lineBuffer.last), activity };
   };
   const last = await pollUntil({
     time,
@@ -82,14 +114,17 @@ async function waitForCommand(
     isDone: ({ end }) => end !== null,
     onWait: ({ activity }) => doing(host, activity),
   });
-  if (last.end === null && !signal.aborted) throw createTimeoutError(host, last.status, timeoutMs);
+  if (last.end === null && !signal.aborted) throw createTimeoutError(session, last.status, timeoutMs);
   return last.end ?? ABANDONED;
 }
 
-function createTimeoutError(host: string, status: CommandStatus | null, timeoutMs: number): HostError {
+function createTimeoutError(session: HostSession, status: CommandStatus | null, timeoutMs: number): HostError {
   const why = status === null ? 'the host did not come back' : 'the command did not finish';
-  const hint = `the command's output is in ${WORK_FOLDER}/output on the host`;
-  return new HostError(host, `${why} within ${Math.round(timeoutMs / 1000)} s`, [hint]);
+  return new HostError(session.host, `${why} within ${Math.round(timeoutMs / 1000)} s`, [formatOutputHint(session)]);
+}
+
+function formatOutputHint({ folder }: HostSession): string {
+  return `the command's output is in ${folder}/output on the host`;
 }
 
 /**
@@ -105,7 +140,7 @@ async function pollCommand(session: HostSession, position: number): Promise<Comm
   }
 }
 
-function toWorkResult(host: string, state: CommandState, last: string | null): WorkResult | null {
+function toWorkResult(session: HostSession, state: CommandState, last: string | null): WorkResult | null {
   if (state.kind === 'running' || state.kind === 'rebooting') return null;
   const { hasRebooted } = state;
   if (state.kind === 'ended' && state.status === 0) return { outcome: 'done', note: hasRebooted ? 'rebooted' : null };
@@ -115,13 +150,6 @@ function toWorkResult(host: string, state: CommandState, last: string | null): W
       : hasRebooted
         ? 'the host went down before the command finished'
         : 'the command was killed';
-  const failure = {
-    host,
-    kind: 'failed' as const,
-    message: `${host}: ${why}${last === null ? '' : `: ${last}`}`,
-  };
-  return {
-    outcome: 'failed',
-    failure: { ...failure, hints: [`the command's output is in ${WORK_FOLDER}/output on the host`] },
-  };
+  const failure = createHostFailure(session.host, last === null ? why : `${why}: ${last}`, [formatOutputHint(session)]);
+  return { outcome: 'failed', failure, ...(state.kind === 'ended' && { status: state.status }) };
 }

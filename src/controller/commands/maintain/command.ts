@@ -2,9 +2,8 @@
 
 import { Command, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { type BatchSize, parseSerial } from '../../cluster/batch-size.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import { TIMEOUT_ACTIONS, type TimeoutAction, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
+import { TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
 import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
 import { FatalHostError } from '../../cluster/host-failure.ts';
@@ -31,36 +30,26 @@ import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { lockDirectors, toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
-import { parseDurationOption } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { refuseNestedMaintenance } from './local-task.ts';
 import { finishMaintenance, formatDryRun, printLeftoverDrains } from './render.ts';
-import { createWork, type WorkOptions } from './task-from-options.ts';
-
-interface MaintainOptions extends WorkOptions {
-  readonly serial: string;
-  readonly maxFail: string;
-  readonly timeout?: string;
-  readonly drainTimeout?: string;
-  readonly onDrainTimeout?: TimeoutAction;
-  readonly service?: string[];
-  readonly again?: boolean;
-  readonly force?: boolean;
-  readonly check?: boolean;
-}
+import { type MaintainOptions, type MaintainSettings, parseMaintainOptions } from './settings.ts';
+import { createCommands, type WorkOptions } from './task-from-options.ts';
 
 const EXAMPLES = `
 HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. For each batch, maintain:
   1. drains the hosts on every director and waits until they have no client left (see lvsctl drain --help);
   2. runs the command on them as root (it may reboot the host), or once on this machine with --local;
-  3. waits until the health checks pass on every director and the hosts answer for the VIP, then undrains them.
+  3. waits until the health checks pass on every director and the hosts answer for the VIP, then undrains them;
+  4. lets them serve for --min-healthy (by default 30s, and only the first batch), and then runs --gate.
 Directors are done last, one at a time. Each hands over its MASTER roles first and returns as BACKUP.
 A director that announces VIPs by BGP is withdrawn, and must announce again before the next one starts.
 A weight override or timed drain is restored after the work. At the end, maintain verifies the cluster.
 A batch is never larger than the quorum of each service allows.
 
-No new batch starts after more than --max-fail hosts have failed, for any reason. A host on which the command failed
-stays drained and is reported. Ctrl-C finishes and undrains the current batch; a second Ctrl-C stops immediately.
+Finished hosts are watched until the run ends. One that fails again is drained if the quorum allows.
+No new batch starts after more than --max-fail hosts have failed, for any reason. A host that has failed stays drained,
+unless --undo repairs it. Ctrl-C finishes and undrains the current batch; a second Ctrl-C stops immediately.
 
 The command keeps running on the host if lvsctl or its connection dies. Run the same lvsctl maintain to resume:
 it waits for commands that are still running, and does not repeat those that succeeded (unless you use --again).
@@ -68,6 +57,7 @@ Every host is tested again, and only one that passes is undrained. lvsctl status
 
 A --local command gets the hosts of the batch in $LVS_HOSTS, separated by commas. It has no terminal, and its output
 goes to stderr. If it fails, all hosts of the batch stay drained. A timeout or a second Ctrl-C ends it.
+--gate runs in the same way. --undo and --only-if run on this machine with --local, and otherwise on the host.
 
 Examples:
   lvsctl maintain web1 web2 --run 'apt-get update --error-on=any && apt-get -y upgrade --with-new-pkgs && reboot'
@@ -76,12 +66,15 @@ Examples:
   lvsctl maintain 'web*' --playbook upgrade.yaml                        run a playbook, which may use \`reboot:\`
   lvsctl maintain 'web*' --local 'ansible-playbook patch.yml --limit "$LVS_HOSTS"'
   lvsctl maintain 'web*' --run reboot --drain-timeout 2m --on-drain-timeout continue
+  lvsctl maintain 'web*' --run 'deploy 1.4' --min-healthy 2m --gate ./error-rate-is-low --undo 'deploy 1.3'
+  lvsctl maintain 'web*' --run reboot --only-if 'test -e /run/reboot-required'
   lvsctl maintain 'web*' --run reboot --check                           only show the batches
 
 Exit codes:
   0    success
   2    the command or playbook failed on a host, or the cluster fails its verification at the end
-  3    stopped: drain timed out, host unhealthy afterwards, quorum or min_directors at risk, or --max-fail exceeded
+  3    stopped: drain timed out, host unhealthy afterwards, gate failed, quorum or min_directors at risk, or
+       --max-fail exceeded
   4    a host is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -89,7 +82,7 @@ Exit codes:
   130  interrupted`;
 
 export function maintainCommand(): Command {
-  return new Command('maintain')
+  const command = new Command('maintain')
     .description(
       'Rolling maintenance: drains hosts in batches, runs a command on them, and undrains them once they are healthy.',
     )
@@ -112,6 +105,25 @@ export function maintainCommand(): Command {
     )
     .option('--max-fail <hosts>', 'how many hosts may fail; if more fail, no new batch is started', '0')
     .option(
+      '--min-healthy <duration>',
+      'how long each batch must serve before the run goes on; 0s means not at all (default: 30s for the first batch)',
+    )
+    .option(
+      '--gate <command>',
+      'a shell command on this machine that must succeed before the first batch and after each one',
+    )
+    .option('--undo <command>', 'the shell command that takes the work back on a host that has failed')
+    .option('--only-if <command>', 'a shell command that exits with 0 if a host needs the work, or with 1 to skip it');
+  return addLimitOptions(command)
+    .addHelpText('after', EXAMPLES)
+    .action(async (names: string[]) => {
+      process.exitCode = await run(names, command.optsWithGlobals<MaintainOptions>());
+    });
+}
+
+function addLimitOptions(command: Command): Command {
+  return command
+    .option(
       '--timeout <duration>',
       'the time limit for each step (default: drain.timeout for the drain, 30m for the command, 5m for the health checks, 30s until a host answers for the VIP)',
     )
@@ -133,42 +145,7 @@ export function maintainCommand(): Command {
     )
     .option('--force', 'do not test the notify commands of a director that takes a MASTER role over')
     .option('--check', 'only show what would be done')
-    .addOption(createYesOption())
-    .addHelpText('after', EXAMPLES)
-    .action(async (names: string[], _options, command: Command) => {
-      process.exitCode = await run(names, command.optsWithGlobals<MaintainOptions>());
-    });
-}
-
-interface MaintainSettings {
-  readonly serial: readonly BatchSize[];
-  readonly maxFail: number;
-  readonly force: boolean;
-  readonly timeoutMs: number | null;
-  readonly drainTimeoutMs: number | null;
-  readonly onDrainTimeout: TimeoutAction | null;
-}
-
-function parseMaintainOptions({
-  serial,
-  maxFail,
-  force = false,
-  timeout,
-  drainTimeout,
-  onDrainTimeout,
-}: MaintainOptions): MaintainSettings {
-  const sizes = parseSerial(serial);
-  if (sizes === null)
-    throw new Failure(EXIT.badInput, `--serial ${serial}: expected 2, 25%, or a sequence such as 1,2,50%`);
-  if (!/^\d{1,6}$/.test(maxFail)) throw new Failure(EXIT.badInput, `--max-fail ${maxFail}: expected a number of hosts`);
-  return {
-    serial: sizes,
-    maxFail: Number(maxFail),
-    force,
-    timeoutMs: parseDurationOption('timeout', timeout),
-    drainTimeoutMs: parseDurationOption('drain-timeout', drainTimeout),
-    onDrainTimeout: onDrainTimeout ?? null,
-  };
+    .addOption(createYesOption());
 }
 
 async function run(names: readonly string[], options: MaintainOptions): Promise<number> {
@@ -179,11 +156,12 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
   if (!options.check) refuseNestedMaintenance(cluster.config.cluster);
   const hostNames = hosts.map(({ name }) => name);
   const holder = createLockHolder(`maintenance of ${hostNames.join(', ')}`);
-  const work = await createWork(options, hostNames, cluster, output, {
+  const commands = await createCommands(options, hostNames, cluster, output, {
     lockToken: holder.token,
     // With --json, the progress display prints nothing.
-    onOutput: (line) => (output.json ? output.note(`local| ${line}`) : progress.line(`local| ${line}`)),
+    onOutput: (label, line) => (output.json ? output.note(`${label}| ${line}`) : progress.line(`${label}| ${line}`)),
   });
+  const { work } = commands;
   const progress = createProgress(output, { live: createHostsProgress });
   const interrupt = handleInterrupts(() =>
     progress.line('stopping after the current batch is back in service; press Ctrl-C again to stop immediately'),
@@ -203,8 +181,8 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
       throw toLockFailure(error, first);
     });
     printLeftoverDrains(output, findMaintenanceDrains(states), hosts);
-    if (options.check)
-      return printDryRun(cluster, sortForMaintenance(hosts, states), states, { ...settings, what: work.what }, output);
+    if (options.check) return printDryRun(cluster, hosts, states, { ...options, ...settings, what: work.what }, output);
+    // The work and its undo keep their records in the same place.
     if (options.again) await work.forget(hostNames);
     const withAccess = createClusterAccess(
       cluster,
@@ -215,7 +193,7 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
       config: cluster.config,
       hosts,
       connections,
-      work,
+      ...commands,
       verifier: createMaintenanceVerifier(withAccess),
       owner: getOperatorId(),
       time: SYSTEM_POLL_CLOCK,
@@ -265,11 +243,12 @@ function printDryRun(
   { config }: LoadedCluster,
   hosts: readonly MaintainedHost[],
   states: readonly AgentState[],
-  { what, serial }: MaintainSettings & { readonly what: string },
+  settings: MaintainSettings & WorkOptions & { readonly what: string },
   output: Output,
 ): number {
-  const preview = previewBatches(config, states, hosts, serial);
-  output.text(formatDryRun(preview, what));
+  const { what, serial, minHealthyMs } = settings;
+  const preview = previewBatches(config, states, sortForMaintenance(hosts, states), serial);
+  output.text(formatDryRun(preview, what, minHealthyMs, settings));
   output.document({ schema: 1, cluster: config.cluster, run: what, ...preview });
   return preview.objections.length === 0 ? EXIT.success : EXIT.policy;
 }

@@ -31,19 +31,18 @@ export function refuseNestedMaintenance(cluster: string): void {
   ]);
 }
 
-const QUOTING_HINT = `put the command in single quotes, so that your shell keeps the variable: --local 'ansible-playbook patch.yml --limit "$LVS_HOSTS"'`;
-
 /**
  * Looks for an Ansible command that would change hosts outside the batch. In double quotes, the user's shell replaces
  * `$LVS_HOSTS` with nothing, and Ansible reads an empty limit as all hosts.
  * @throws Failure (bad input) if the limit is empty
  */
-export function checkLocalCommand(command: string, output: Output): void {
+export function checkLocalCommand(command: string, output: Output, option = '--local'): void {
+  const hint = `put the command in single quotes, so that your shell keeps the variable: ${option} 'ansible-playbook patch.yml --limit "$LVS_HOSTS"'`;
   if (command.includes('LVS_HOSTS') || !/(?:^|[\s/;&|(])ansible(?:-playbook)?\s/.test(command)) return;
   if (/\s(?:--limit|-l)(?:[\s=]*(?:""|'')(?:\s|$)|=?\s*$|=\s)/.test(command))
-    throw new Failure(EXIT.badInput, '--local: the limit is empty, so Ansible would also change hosts in service', [
-      QUOTING_HINT,
+    throw new Failure(EXIT.badInput, `${option}: the limit is empty, so Ansible would also change hosts in service`, [
+      hint,
     ]);
-  output.warn('--local: the command does not use $LVS_HOSTS, so Ansible may also change hosts that are in service');
-  output.note(`hint: ${QUOTING_HINT}`);
+  output.warn(`${option}: the command does not use $LVS_HOSTS, so Ansible may also change hosts that are in service`);
+  output.note(`hint: ${hint}`);
 }

@@ -1,24 +1,38 @@
 /** Text and JSON output of `lvsctl maintain`. */
 
+import { formatDuration } from '../../../model/config/duration.ts';
 import type { OverrideState } from '../../../model/status/agent-state.ts';
+import { formatUtcTime } from '../../../model/status/drain.ts';
 import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
 import type { Leftovers } from '../../cluster/maintenance/host-life-cycle.ts';
 import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/rolling-maintenance.ts';
+import { DEFAULT_MIN_HEALTHY_MS } from '../../cluster/maintenance/watch/serving-time.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import { finishCommand } from '../../output/command-result.ts';
-import type { ExitCode } from '../../output/exit-code.ts';
+import { compareOutcomes, type ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
 import { listVerificationProblems, printVerification } from '../context/verification.ts';
+import type { WorkOptions } from './task-from-options.ts';
 
-export function formatDryRun({ batches, objections }: BatchPreview, command: string): string {
-  const lines = batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`);
-  const rest = objections.map((objection) => `the remaining hosts cannot be taken out of service: ${objection}`);
+export function formatDryRun(
+  { batches, objections }: BatchPreview,
+  command: string,
+  minHealthyMs: number | null,
+  { onlyIf, gate, undo }: WorkOptions,
+): string {
+  const serving = formatDuration(minHealthyMs ?? DEFAULT_MIN_HEALTHY_MS);
   return [
-    ...lines,
-    ...rest,
+    ...batches.map((hosts, index) => `batch ${index + 1}: ${hosts.join(', ')}`),
+    ...objections.map((objection) => `the remaining hosts cannot be taken out of service: ${objection}`),
+    onlyIf && `first: skip each host for which this exits with 1 (--check does not run it): ${onlyIf}`,
     `for each batch: drain and wait until empty; run ${command}; wait until healthy; undrain`,
-  ].join('\n');
+    minHealthyMs !== 0 && `${minHealthyMs === null ? 'the first' : 'each'} batch must then serve for ${serving}`,
+    gate && `before the first batch and after each one: run ${gate}`,
+    undo && `for a host that fails: run ${undo}`,
+  ]
+    .filter(Boolean)
+    .join('\n');
 }
 
 /**
@@ -41,15 +55,12 @@ function formatLeftoverDrain({ realserver, owner, since, reason }: OverrideState
   return `${realserver} is still drained by an earlier run (${owner}, ${formatUtcTime(since)} UTC, ${reason})`;
 }
 
-function formatUtcTime(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
-}
-
 /** Prints the end of a run as text or JSON, and returns its exit code. */
 export function finishMaintenance(output: Output, cluster: string, end: MaintenanceResult): ExitCode {
   output.text(formatRecap([...end.hosts.map(toHostRecap), ...end.notBegun.map(toSkippedRecap)], output.style));
   if (end.verification !== null) printVerification(end.verification, output);
   printLeftovers(output, end);
+  for (const { realserver, why } of end.undrained) output.warn(`${realserver} has failed, but is not drained: ${why}`);
   return finishCommand(output, listMaintenanceProblems(end), buildMaintenanceDocument(cluster, end));
 }
 
@@ -71,7 +82,7 @@ function printLeftovers(output: Output, { drained, withdrawn, moved, unread }: L
 const ZERO_COUNTS = { ok: 0, changed: 0, unreachable: 0, failed: 0, skipped: 0, rescued: 0, ignored: 0 };
 
 function toHostRecap({ host, outcome, failure, skipped }: HostMaintenanceResult) {
-  if (skipped) return { ...toSkippedRecap(host), ok: 1 };
+  if (skipped && failure === null) return { ...toSkippedRecap(host), ok: 1 };
   if (outcome === 'done') return { ...ZERO_COUNTS, host, ok: 1, changed: 1 };
   const isUnreachable = failure?.kind === 'unreachable' || failure?.kind === 'refused';
   return { ...ZERO_COUNTS, host, ...(isUnreachable ? { unreachable: 1 } : { failed: 1 }) };
@@ -81,13 +92,40 @@ function toSkippedRecap(host: string) {
   return { ...ZERO_COUNTS, host, skipped: 1 };
 }
 
-function listMaintenanceProblems({ hosts, notBegun, stop, verification }: MaintenanceResult): CommandProblem[] {
-  const failures = hosts.flatMap(({ outcome, failure }): CommandProblem[] =>
-    failure === null ? [] : [{ ...failure, kind: outcome === 'unhealthy' ? 'policy' : failure.kind }],
+/** The last problem gets the advice for the whole run, so that the output ends with it. */
+function listMaintenanceProblems(end: MaintenanceResult): CommandProblem[] {
+  const { hosts, notBegun, stop, verification } = end;
+  const problems: CommandProblem[] = hosts.flatMap(({ failure, work }) =>
+    failure === null ? [] : { ...failure, hints: work === 'undone' ? [] : failure.hints },
   );
-  if (stop === null) return failures.length > 0 ? failures : listVerificationProblems(verification);
   const rest = notBegun.length > 0 ? `; not started on ${notBegun.join(', ')}` : '';
-  return [...failures, { ...stop, message: `stopped: ${stop.why}${rest}` }];
+  if (stop !== null) problems.push({ ...stop, message: `stopped: ${stop.message}${rest}`, why: stop.message });
+  if (problems.length === 0) return listVerificationProblems(verification);
+  const last = problems.toSorted((a, b) => compareOutcomes(a.kind, b.kind)).at(-1);
+  return problems.map((own) => (own === last ? { ...own, hints: [...own.hints, ...listAdvice(end)] } : own));
+}
+
+function listAdvice({ hosts, notBegun, drained }: MaintenanceResult): string[] {
+  const list = (...states: readonly HostMaintenanceResult['work'][]) =>
+    hosts.filter(({ work }) => states.includes(work));
+  if (list('done', 'undone', 'unfinished').length === 0) return [];
+  const join = (own: readonly HostMaintenanceResult[]): string => own.map(({ host }) => host).join(', ');
+  const releases = Object.entries({
+    'new release': join(list('done')),
+    'old release': [join(list('undone', 'not begun')), ...notBegun].filter(Boolean).join(', '),
+    'unknown release': join(list('unfinished')),
+    'skipped by --only-if': join(list('not needed')),
+  }).flatMap(([release, names]) => (names === '' ? [] : `${release}: ${names}`));
+  const isBroken = ({ host, outcome, work }: HostMaintenanceResult): boolean =>
+    work === 'undone' ? drained.some(({ realserver }) => realserver === host) : outcome !== 'done';
+  const broken = join(hosts.filter((own) => own.outcome !== 'left' && isBroken(own)));
+  const undone = join(list('undone'));
+  return [
+    releases.join('; '),
+    broken &&
+      `repair ${broken}, then run the same command again; add --again to repeat the work where it has succeeded`,
+    undone && `the work on ${undone} was undone; correct the release before you run the same command again`,
+  ].filter(Boolean);
 }
 
 function buildMaintenanceDocument(
@@ -99,15 +137,23 @@ function buildMaintenanceDocument(
     cluster,
     verification,
     hosts: [
-      ...hosts.map(({ host, outcome, seconds, failure, drain, skipped }) => ({
+      ...hosts.map(({ host, outcome, seconds, failure, drain, skipped, work }) => ({
         host,
         outcome,
+        work,
         seconds,
         message: failure?.message ?? null,
         drain: drain ?? null,
-        skipped,
+        skipped: failure === null ? skipped : undefined,
       })),
-      ...notBegun.map((host) => ({ host, outcome: 'not begun', seconds: 0, message: null, drain: null })),
+      ...notBegun.map((host) => ({
+        host,
+        outcome: 'not begun',
+        work: 'not begun',
+        seconds: 0,
+        message: null,
+        drain: null,
+      })),
     ],
     drained: drained.map(({ realserver, owner, since, reason }) => ({ realserver, owner, since, reason })),
     withdrawn,

@@ -1,10 +1,22 @@
-/** Builds the work that `maintain` runs on each drained host, from `--run`, `--local` or `--playbook`. */
+/** Builds the work that `maintain` runs on each drained host, from `--run`, `--local` or `--playbook`, and the commands around it. */
 
 import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
+import { WORK_FOLDER } from '../../cluster/maintenance/detached-command.ts';
 import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
-import type { MaintenanceWork } from '../../cluster/maintenance/maintenance-task.ts';
-import { afterLocalJobs, createLocalWork } from '../../cluster/maintenance/run-local-command.ts';
-import { createCommandWork } from '../../cluster/maintenance/run-shell-command.ts';
+import type { LocalJobs } from '../../cluster/maintenance/local-jobs.ts';
+import type { MaintenanceOptions } from '../../cluster/maintenance/maintenance-options.ts';
+import type { MaintenanceWork, Perform, WorkResult } from '../../cluster/maintenance/maintenance-task.ts';
+import {
+  afterLocalJobs,
+  askLocally,
+  createLocalWork,
+  type LocalCommand,
+} from '../../cluster/maintenance/run-local-command.ts';
+import {
+  createCommandQuestion,
+  createCommandUndo,
+  createCommandWork,
+} from '../../cluster/maintenance/run-shell-command.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
@@ -28,26 +40,32 @@ export interface WorkOptions extends ClusterOptions {
   readonly run?: string;
   readonly local?: string;
   readonly playbook?: string;
+  readonly undo?: string;
+  readonly onlyIf?: string;
+  readonly gate?: string;
   readonly extraVars?: readonly string[];
 }
 
 /** What a command on the controller needs from the run. */
 export interface LocalAccess {
   readonly lockToken: string;
-  readonly onOutput: (line: string) => void;
+  readonly onOutput: (label: string, line: string) => void;
 }
+
+type Commands = Pick<MaintenanceOptions, 'work' | 'undo' | 'onlyIf' | 'gate'>;
 
 /**
  * Creates the work to do for each drained batch: a shell command on the hosts or on the controller, or a playbook.
+ * `--undo` and `--only-if` run on the controller with `--local`, and otherwise on the hosts.
  * @throws Failure (bad input) if the playbook is invalid or has no play for one of the hosts
  */
-export async function createWork(
+export async function createCommands(
   options: WorkOptions,
   names: readonly string[],
   cluster: LoadedCluster,
   output: Output,
   { lockToken, onOutput }: LocalAccess,
-): Promise<MaintenanceWork> {
+): Promise<Commands> {
   const { run = '', local = '', playbook = '', extraVars } = options;
   if ([run, local, playbook].filter((text) => text.trim() !== '').length !== 1)
     throw new Failure(EXIT.badInput, 'specify exactly one of --run, --local and --playbook', [
@@ -57,29 +75,68 @@ export async function createWork(
   const managed = cluster.targets.map(({ wanted }) => wanted.host).filter((host) => names.includes(host));
   refuseUnusable(cluster.hosts.filter(({ name }) => managed.includes(name)).map(({ resolve }) => resolve()));
   const jobs = openLocalJobs(cluster);
-  if (local.trim() === '') return afterLocalJobs(await createHostWork(options, names, cluster, output), jobs);
+  const environment = buildLocalEnvironment(cluster.config.cluster, lockToken);
+  const toLocal = (command: string, label = 'local'): LocalCommand => ({
+    command,
+    environment,
+    onOutput: (line) => onOutput(label, line),
+  });
+  const { undo, onlyIf, gate: gateCommand } = options;
+  const gate: Commands['gate'] =
+    gateCommand === undefined
+      ? null
+      : (hosts, context) => askLocally(toLocal(gateCommand, 'gate'), jobs, '--gate', hosts, context);
+  const createUndo = (create: (command: string) => MaintenanceWork): MaintenanceWork | null =>
+    // The prefix keeps the records apart if the work is the same command.
+    undo === undefined ? null : { ...create(`: undo; ${undo}`), what: `undo: ${undo}` };
+  if (local.trim() === '') {
+    if (run.trim() !== '' || undo !== undefined || onlyIf !== undefined)
+      refuseUnmanagedHosts(listUnmanagedRealservers(cluster.config).filter((name) => names.includes(name)));
+    const sessions = openSessions(cluster, WORK_FOLDER);
+    const work =
+      run.trim() === ''
+        ? await loadPlaybookWork(options, names, cluster, sessions, output)
+        : createCommandWork(run, sessions);
+    return {
+      work: afterLocalJobs(work, jobs),
+      undo: createUndo((command) => createCommandUndo(command, sessions)),
+      onlyIf:
+        onlyIf === undefined ? null : createCommandQuestion(onlyIf, openSessions(cluster, `${WORK_FOLDER}.only-if`)),
+      gate,
+    };
+  }
   if (extraVars !== undefined)
     throw new Failure(EXIT.badInput, '-e sets variables only for --playbook', ['write -e inside the --local command']);
-  checkLocalCommand(local, output);
-  const environment = buildLocalEnvironment(cluster.config.cluster, lockToken);
-  return createLocalWork({ command: local, environment, onOutput }, jobs);
+  for (const [option, command] of Object.entries({ '--local': local, '--undo': undo, '--only-if': onlyIf }))
+    checkLocalCommand(command ?? '', output, option);
+  return {
+    work: createLocalWork(toLocal(local), jobs),
+    undo: createUndo((command) => createLocalWork(toLocal(command, 'undo'), jobs)),
+    onlyIf: onlyIf === undefined ? null : askForEachHost(toLocal(onlyIf, 'only-if'), jobs),
+    gate,
+  };
 }
 
-async function createHostWork(
+function askForEachHost(local: LocalCommand, jobs: LocalJobs): Perform {
+  return async (hosts, context) => {
+    const results = new Map<string, WorkResult>();
+    for (const host of hosts) results.set(host, await askLocally(local, jobs, '--only-if', [host], context));
+    return results;
+  };
+}
+
+function openSessions({ targets, connect }: LoadedCluster, folder: string): HostSessions {
+  return new HostSessions(new Map(targets.map(({ wanted, connection }) => [wanted.host, connection])), connect, folder);
+}
+
+async function loadPlaybookWork(
   options: WorkOptions,
   names: readonly string[],
-  { config, targets, connect }: LoadedCluster,
+  { connect }: LoadedCluster,
+  connections: HostSessions,
   output: Output,
 ): Promise<MaintenanceWork> {
-  const connections = new HostSessions(
-    new Map(targets.map(({ wanted, connection }) => [wanted.host, connection])),
-    connect,
-  );
-  const { run = '', playbook: file = '' } = options;
-  if (run.trim() !== '') {
-    refuseUnmanagedHosts(listUnmanagedRealservers(config).filter((name) => names.includes(name)));
-    return createCommandWork(run, connections);
-  }
+  const { playbook: file = '' } = options;
   warnAboutAnsibleConfig(output);
   const read = parsePlaybook(file, DISK_FILES);
   if ('problems' in read) throw reportInvalidFile(file, read.problems, output);

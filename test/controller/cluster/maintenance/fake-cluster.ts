@@ -1,4 +1,4 @@
-/** Two in-memory directors that store drains and check realservers. The fake clock advances on each pause. */
+/** Two in-memory directors that store drains and check realservers. The clock is virtual. */
 import type { DirectorAgent } from '../../../../src/controller/cluster/director-agent.ts';
 import { selectMaintenanceHosts } from '../../../../src/controller/cluster/maintenance/batches.ts';
 import type { DirectorConnections } from '../../../../src/controller/cluster/maintenance/director-connections.ts';
@@ -7,14 +7,22 @@ import type { MaintenanceWork, WorkResult } from '../../../../src/controller/clu
 import type { MaintenanceVerifier } from '../../../../src/controller/cluster/maintenance/maintenance-verifier.ts';
 import { maintain } from '../../../../src/controller/cluster/maintenance/rolling-maintenance.ts';
 import type { PollClock } from '../../../../src/controller/cluster/poll-clock.ts';
+import type { Config } from '../../../../src/model/config/config.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
 import type { VerificationFinding } from '../../../../src/model/status/verification.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { buildDrainState } from '../drain/drain-state.ts';
 
-const CONFIG = loadExampleTopology('dr');
-const REALSERVERS = ['web1', 'web2'];
+/** The realservers web1, web2 and so on in one service, with the checks of the example `dr`. */
+function createConfig(count: number) {
+  const config = loadExampleTopology('dr');
+  const repeat = ([first]) =>
+    Array.from({ length: count }, (_, index) => ({ ...first, name: `web${index + 1}`, weight: 1 }));
+  const services = config.services.map((service) => ({ ...service, realservers: repeat(service.realservers) }));
+  return { ...config, realservers: repeat(config.realservers), services };
+}
+
 export const START = 1_800_000_000_000;
 
 type DrainRequestBody = Pick<OverrideState, 'owner' | 'reason' | 'until'> & {
@@ -49,24 +57,59 @@ export class FakeMaintenanceCluster {
   readonly ends = new Map<string, WorkResult>();
   /** When an earlier run finished the work, by host. */
   readonly finished = new Map<string, number>();
-  onWork: (host: string) => void = () => {};
+  onWork: (host: string) => unknown = () => {};
   isStopping = false;
   readonly broken = new AbortController();
 
+  /** The realserver that has the role, if the service has a role check. */
+  primary: string | null = null;
+  /** The fields that replace those of a realserver's check on a director. */
+  amendCheck: (director: string, realserver: string) => object = () => ({});
+  /** New connections per second on each realserver in service. */
+  rate = 1;
+  /** When the slow start of each realserver ends. */
+  readonly rising = new Map<string, number>();
+  /** The hosts on which an earlier run began the undo. */
+  readonly undoing = new Set<string>();
+  onUndo: (host: string) => WorkResult | undefined = () => undefined;
+  /** The number of readings of all directors. */
+  readings = 0;
+  readonly config: Config;
+  private readonly timers = new Set<{ atMs: number; wake: () => void }>();
+
+  constructor(realservers = 2) {
+    this.config = createConfig(realservers);
+  }
+
+  /** Once everything waits, the clock jumps to the end of the first pause. */
   readonly time: PollClock = {
     now: () => this.nowMs,
-    pause: async (ms) => {
-      this.nowMs += ms;
-      this.onPause();
-    },
+    pause: (ms, signal) =>
+      new Promise((wake) => {
+        const timer = { atMs: this.nowMs + ms, wake };
+        this.timers.add(timer);
+        signal?.addEventListener('abort', () => this.timers.delete(timer) && wake(), { once: true });
+        setImmediate(() => {
+          const [next] = [...this.timers].sort((a, b) => a.atMs - b.atMs);
+          if (next === undefined) return;
+          this.timers.delete(next);
+          this.nowMs = Math.max(this.nowMs, next.atMs);
+          this.onPause();
+          next.wake();
+        });
+      }),
   };
 
   async maintain(names: readonly string[], more: Partial<MaintenanceOptions> = {}) {
     return await maintain({
-      config: CONFIG,
-      hosts: selectMaintenanceHosts(CONFIG, names, null),
+      config: this.config,
+      hosts: selectMaintenanceHosts(this.config, names, null),
       connections: this.crew,
       work: this.work,
+      undo: null,
+      onlyIf: null,
+      gate: null,
+      minHealthyMs: 0,
       verifier: this.verifier,
       owner: 'ann@ops',
       serial: [{ count: 1 }],
@@ -94,12 +137,14 @@ export class FakeMaintenanceCluster {
   }
 
   private readonly crew: DirectorConnections = {
-    views: async () =>
-      ['lb1', 'lb2'].map((director) => ({
+    views: async () => {
+      this.readings++;
+      return ['lb1', 'lb2'].map((director) => ({
         director,
         state: this.unresponsive.has(director) ? null : this.getState(director),
         silence: this.unresponsive.has(director) ? 'no answer' : null,
-      })),
+      }));
+    },
     agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.createAgent(name)])),
   };
 
@@ -123,12 +168,23 @@ export class FakeMaintenanceCluster {
     finished: async () => this.finished,
     perform: async (hosts) => {
       this.log.push(`work on ${hosts.join(' and ')} while ${this.out().join(' and ') || 'nobody'} is out`);
-      for (const host of hosts) this.onWork(host);
+      for (const host of hosts) await this.onWork(host);
       return new Map(hosts.map((host) => [host, this.ends.get(host) ?? { outcome: 'done', note: null }]));
     },
     forget: async (hosts) => {
       this.log.push(`forget ${hosts.join(' and ')}`);
     },
+  };
+
+  readonly undo: MaintenanceWork = {
+    what: 'undo: go back',
+    finished: async () => new Map(),
+    begun: async () => [...this.undoing],
+    perform: async (hosts) => {
+      this.log.push(`undo on ${hosts.join(' and ')} while ${this.out().join(' and ') || 'nobody'} is out`);
+      return new Map(hosts.map((host) => [host, this.onUndo(host) ?? { outcome: 'done', note: null }]));
+    },
+    forget: async (hosts) => hosts.forEach((host) => void this.undoing.delete(host)),
   };
 
   out(): string[] {
@@ -139,14 +195,17 @@ export class FakeMaintenanceCluster {
   }
 
   private getState(director: string): AgentState {
+    const names = this.config.realservers.map(({ name }) => name);
+    const out = this.out();
     const table = Object.fromEntries(
-      REALSERVERS.map((name) => {
-        const isOut = this.out().includes(name) || this.unhealthy.has(name);
-        return [name, { weight: isOut ? 0 : 1, active: this.connections.get(name) ?? 0 }];
+      names.map((name) => {
+        const isOut = out.includes(name) || this.unhealthy.has(name) || (this.primary ?? name) !== name;
+        const connections = director === this.master ? Math.floor((this.rate * this.nowMs) / 1000) : 0;
+        return [name, { weight: isOut ? 0 : 1, active: this.connections.get(name) ?? 0, connections }];
       }),
     );
     const state = director === this.master ? 'MASTER' : 'BACKUP';
-    const checks = REALSERVERS.map((realserver) => {
+    const checks = names.map((realserver) => {
       const lastError = this.unhealthy.get(realserver) ?? null;
       const verdict = lastError === null ? ('up' as const) : ('down' as const);
       return {
@@ -157,8 +216,11 @@ export class FakeMaintenanceCluster {
         since: START - 1,
         lastError,
         latencyMs: 1,
+        ...(this.primary !== null && { role: true, verdict: this.primary === realserver ? 'up' : 'no-role' }),
+        ...this.amendCheck(director, realserver),
       };
     });
+    const rising = [...this.rising].map(([realserver, ms]) => ({ realserver, weight: 1, until: START + ms }));
     const isDown = this.withoutProxy.has(director);
     const trackers = [
       { kind: 'script', name: 'proxy', weight: -20, state: isDown ? 'down' : 'up', isDown, error: null },
@@ -173,6 +235,7 @@ export class FakeMaintenanceCluster {
           instances: [instanceState({ state, master: state === 'BACKUP' ? '10.77.1.1' : null, trackers })],
         },
         checks,
+        policies: [{ name: 'http', quorum: { state: 'up' }, rising }],
         resync: director === 'lb2' && state === 'MASTER' ? this.successorResyncs : this.backupResyncs,
         overrides: this.withoutDrains.has(director) ? [] : this.overrides,
       },

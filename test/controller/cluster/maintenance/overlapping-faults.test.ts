@@ -44,10 +44,53 @@ describe('a host on which an earlier run finished the work', () => {
       hosts: [{ host, outcome: 'unhealthy' }],
       notBegun: ['lb1'],
     });
+    expect(cluster.out()).toEqual(host === 'web1' ? [host] : []);
     cluster.faults.clear();
-    expect((await cluster.maintain([host])).hosts).toMatchObject([{ outcome: 'done', skipped: true }]);
-    expect(listWork(cluster)).toEqual([]);
+    expect((await cluster.maintain([host])).hosts).toMatchObject([{ outcome: 'done' }]);
+    expect([listWork(cluster), cluster.out()]).toEqual([[], []]);
   });
+});
+
+describe('a role that moves to a drained host', () => {
+  function setUp() {
+    const cluster = new FakeMaintenanceCluster();
+    cluster.primary = 'web2';
+    return cluster;
+  }
+
+  it('returns the host in a resumed run, if its work is complete', async () => {
+    const cluster = setUp();
+    cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
+    cluster.finished.set('web2', Date.now());
+    expect(await cluster.maintain(['web2'])).toMatchObject({ stop: null, hosts: [{ outcome: 'done' }] });
+    expect([cluster.out(), listWork(cluster)]).toEqual([[], []]);
+  });
+
+  it('names undrain at once, if its work is not complete', async () => {
+    const cluster = setUp();
+    cluster.drainedBy('ann@ops', 'web2', 'lvsctl maintain: reboot');
+    const { stop } = await cluster.maintain(['web1', 'web2']);
+    expect(stop).toMatchObject({ kind: 'policy', message: expect.stringContaining('run lvsctl undrain web2') });
+    expect([cluster.nowMs, listWork(cluster)]).toEqual([0, []]);
+  });
+
+  it('ends a drain that still waits for a reader', async () => {
+    const cluster = setUp();
+    cluster.connections.set('web1', 1);
+    cluster.onPause = () => (cluster.primary = cluster.nowMs < 5_000 ? 'web2' : 'web1');
+    const { stop } = await cluster.maintain(['web1']);
+    expect(stop?.message).toContain('web1 is the only realserver with the role');
+    expect([cluster.nowMs, cluster.out(), listWork(cluster)]).toEqual([5_000, [], []]);
+  });
+});
+
+it('ends a drain once the other realservers have failed', async () => {
+  const cluster = new FakeMaintenanceCluster();
+  cluster.connections.set('web1', 1);
+  cluster.onPause = () => cluster.nowMs >= 5_000 && cluster.unhealthy.set('web2', 'connection refused');
+  const { stop } = await cluster.maintain(['web1']);
+  expect(stop?.message).toMatch(/^cannot keep web1 drained, because other realservers no longer serve/);
+  expect([cluster.nowMs, cluster.out(), listWork(cluster)]).toEqual([5_000, [], []]);
 });
 
 it('M4: keeps waiting for a resync if a poll is missed', async () => {
@@ -68,7 +111,11 @@ describe('an exception while a host is taken out', () => {
     cluster.connections.set('web1', 2);
     const reporter = { warn() {}, done() {}, line() {}, doing: () => expect.unreachable('a broken display') };
     const { stop, notBegun } = await cluster.maintain(['web1'], { reporter });
-    expect([stop?.why, notBegun, cluster.out()]).toEqual([expect.stringContaining('a broken display'), ['web1'], []]);
+    expect([stop?.message, notBegun, cluster.out()]).toEqual([
+      expect.stringContaining('a broken display'),
+      ['web1'],
+      [],
+    ]);
   });
 
   it('M8: reports the drain if no director answers any more', async () => {
@@ -103,7 +150,7 @@ describe('a director that rejects the drain', () => {
 
   it('M11: is asked again a few times, after a pause', async () => {
     const { cluster, attempts } = rejectDrains();
-    expect((await cluster.maintain(['web1'])).stop?.why).toBe('lb2: unknown realserver web1');
+    expect((await cluster.maintain(['web1'])).stop?.message).toBe('lb2: unknown realserver web1');
     expect([attempts.length, new Set(attempts).size, listWork(cluster)]).toEqual([5, 5, []]);
   });
 
@@ -120,7 +167,7 @@ it('stops if a MASTER role returns to the director', async () => {
     if (path === '/v1/lame-duck/end' && ++yields < 5) cluster.master = 'lb1';
   };
   const { stop } = await cluster.maintain(['lb1']);
-  expect([stop?.why, listWork(cluster)]).toEqual([expect.stringMatching(/^lb1 is MASTER of \S+ again/), []]);
+  expect([stop?.message, listWork(cluster)]).toEqual([expect.stringMatching(/^lb1 is MASTER of \S+ again/), []]);
 });
 
 it('verifies the cluster if Ctrl-C comes during the last batch, and keeps the records if that fails', async () => {

@@ -52,7 +52,7 @@ describe('maintenance of realservers', () => {
     const { stop, notBegun } = await cluster.maintain(['web1']);
     expect(stop).toMatchObject({
       kind: 'policy',
-      why: expect.stringMatching(
+      message: expect.stringMatching(
         /^no host can be taken out of service: service http would lose its quorum: the total weight would drop from 1 to 0/,
       ),
     });
@@ -65,7 +65,7 @@ describe('maintenance of realservers', () => {
     const { stop } = await cluster.maintain(['web1', 'web2'], { timeoutMs: 30_000 });
     expect(stop).toMatchObject({
       kind: 'policy',
-      why: expect.stringMatching(/^web1 is not empty after 30 s; remaining: 2 connections/),
+      message: expect.stringMatching(/^web1 is not empty after 30 s; remaining: 2 connections/),
     });
     expect([cluster.out(), cluster.log]).toEqual([[], [expect.stringContaining('cannot log in')]]);
   });
@@ -251,7 +251,7 @@ describe('maintenance of directors', () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.successorResyncs = [{ director: 'lb1', state: 'running', problem: null, copied: 5, size: 10 }];
     const { stop } = await cluster.maintain(['lb1'], { timeoutMs });
-    expect(stop?.why).toContain('lb2 is still copying the connection table of lb1');
+    expect(stop?.message).toContain('lb2 is still copying the connection table of lb1');
     expect(cluster.log.filter((line) => line.startsWith('work'))).toEqual([]);
     expect(Math.floor(cluster.nowMs / 60_000)).toBe(minutes);
   });
@@ -260,7 +260,7 @@ describe('maintenance of directors', () => {
     const cluster = new FakeMaintenanceCluster();
     cluster.unresponsive.add('lb2');
     const { stop } = await cluster.maintain(['web1']);
-    expect(stop?.why).toBe(
+    expect(stop?.message).toBe(
       new HostError('lb2', 'maintenance requires all directors, but this one is not responding: no answer').message,
     );
   });
@@ -285,7 +285,9 @@ describe('the verification', () => {
       hosts: [{ outcome: 'unhealthy' }],
       notBegun: ['lb1'],
     });
-    expect((await cluster.maintain(['lb1'])).stop?.why).toBe('lb2 cannot take over from lb1: lb2 drops the requests');
+    expect((await cluster.maintain(['lb1'])).stop?.message).toBe(
+      'lb2 cannot take over from lb1: lb2 drops the requests',
+    );
     expect(cluster.master).toBe('lb1');
   });
 

@@ -5,7 +5,8 @@ import { checkReadiness } from '../../../../src/controller/cluster/apply/directo
 import { diagnoseVerification } from '../../../../src/controller/cluster/doctor/verification-rules.ts';
 import { findHostProblem, toHealthSubject } from '../../../../src/controller/cluster/maintenance/host-health.ts';
 import { evacuateDirector } from '../../../../src/controller/cluster/maintenance/move-master-roles.ts';
-import { waitUntilReady } from '../../../../src/controller/cluster/maintenance/wait-until-ready.ts';
+import { Rollout } from '../../../../src/controller/cluster/maintenance/rollout.ts';
+import { awaitHealth } from '../../../../src/controller/cluster/maintenance/wait-until-ready.ts';
 import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
 import { judgeVerification, toReport } from '../../../../src/controller/cluster/verify/verdict.ts';
 import { buildStatusDocument, formatStatus } from '../../../../src/controller/commands/status/render.ts';
@@ -83,7 +84,12 @@ async function askEveryCommand(config, views) {
       return checkReadiness(wanted, runningAgent({ state }), CONTEXT).ready;
     }),
     waitHealthy: await perDirector((name) => findHostProblem(config, views, toHealthSubject(config, name), new Map())),
-    maintain: await perDirector((name) => waitUntilReady(maintenance, { name, isDirector: true, drainTarget: null })),
+    maintain: await perDirector((name) =>
+      awaitHealth(
+        { rollout: new Rollout(maintenance), hosts: [], doing() {} },
+        { name, isDirector: true, drainTarget: null },
+      ),
+    ),
     evacuate: (name) => evacuateDirector({ ...maintenance, director: name }),
   };
 }

@@ -1,0 +1,28 @@
+/** Notices that a drain, which was safe when it began, now keeps clients from being served. Does no I/O. */
+import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { findActiveDrain } from '../../../model/status/drain.ts';
+import { type DrainTarget, findQuorumGaps } from '../drain/drain-plan.ts';
+import { listServiceChecks } from '../verify/service-lookup.ts';
+import { findRoleObjections } from './role-holders.ts';
+
+/**
+ * Returns a function that tells why the drain must end: a role has moved to a target, or the other realservers have
+ * failed. A target that was drained before counts only for its role, because the end of this drain would not return it.
+ * @param before - the states before the drain
+ */
+export function createHarmFinder(
+  config: Config,
+  before: readonly AgentState[],
+  targets: readonly DrainTarget[],
+): (states: readonly AgentState[]) => string | null {
+  const couldServe = (state: AgentState, realserver: string, service: string): boolean =>
+    before.every((own) => findActiveDrain(own, realserver, service) === undefined) &&
+    listServiceChecks(state, service).every((check) => check.realserver !== realserver || check.verdict === 'up');
+  const names = targets.map(({ realserver }) => realserver).join(', ');
+  return (states) => {
+    const [gap] = findQuorumGaps(config, states, targets, couldServe);
+    const quorum = gap && `cannot keep ${names} drained, because other realservers no longer serve: ${gap}`;
+    return findRoleObjections(states, targets)[0] ?? quorum ?? null;
+  };
+}
