@@ -1,6 +1,7 @@
 # Updates the packages on the directors, one at a time, without interrupting clients. Each director first hands its MASTER roles
 # to another director (make before break). It is then updated and rebooted if needed, and the playbook waits until it is ready to
-# serve again. At the end, each role moves back to the director that the topology prefers.
+# serve again. At the end, each role moves back to the director that the topology prefers. If a finished director fails,
+# the playbook stops.
 #
 #   lvsctl play playbooks/failover-and-patch-directors.yaml -t topology.yaml [-e reboot=always]
 #
@@ -11,6 +12,8 @@
 #           a command that replaces this test, and exits with 0 if a reboot is needed
 #           Without it, the playbook fails if a host does not boot its newest kernel.
 # timeout   seconds to wait until a director is ready again (default: 600)
+# min_healthy
+#           seconds that each director must serve before the playbook goes on (default: 30 for the first, then 0)
 ---
 - name: Update directors one at a time
   hosts: directors
@@ -34,8 +37,8 @@
     - name: fail over to another director
       failover:
     - import_tasks: tasks/patch.yaml
-    - name: wait until the director is healthy again
-      wait_healthy: { timeout: "{{ timeout }}" }
+    - name: wait until the director is healthy again, and watch it
+      wait_healthy: { timeout: "{{ timeout }}", watch: true, min_healthy: "{{ min_healthy | default(omit) }}" }
 
 - name: Move MASTER roles back to the preferred directors
   hosts: directors

@@ -4,6 +4,8 @@
 #   lvsctl play playbooks/rolling-agent-upgrade.yaml -t topology.yaml [--check]
 #
 # timeout   seconds to wait until all directors are ready again (default: 300)
+# min_healthy
+#           seconds for which the directors must then stay healthy (default: 30)
 ---
 - name: Update directors, BACKUP before MASTER
   hosts: directors
@@ -14,4 +16,4 @@
     - name: activate the agent release
       director:
     - name: wait until the directors are healthy
-      wait_healthy: { timeout: "{{ timeout | default(300) }}" }
+      wait_healthy: { timeout: "{{ timeout | default(300) }}", watch: true, min_healthy: "{{ min_healthy | default(omit) }}" }

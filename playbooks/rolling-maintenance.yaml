@@ -1,6 +1,6 @@
 # Updates the packages on the realservers without interrupting clients. Each realserver is drained until it has no connections,
 # updated, rebooted if a new kernel or library requires it, and undrained once its health checks pass on every director.
-# If a realserver fails, it stays drained and the playbook stops.
+# If a realserver fails, it stays drained and the playbook stops. One that fails after its return is drained again.
 # A realserver that was already drained for another reason is updated and stays drained.
 #
 #   lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml [--limit web1] [-e reboot=always]
@@ -13,6 +13,8 @@
 #           a command that replaces this test, and exits with 0 if a reboot is needed
 #           Without it, the playbook fails if a host does not boot its newest kernel.
 # timeout   seconds to wait until a realserver is healthy again (default: 600)
+# min_healthy
+#           seconds that each batch must serve before the playbook goes on (default: 30 for the first, then 0)
 ---
 - name: Update realservers in batches
   hosts: realservers:!directors
@@ -39,3 +41,5 @@
       wait_healthy: { timeout: "{{ timeout }}" }
     - name: undrain
       undrain: { reason: rolling maintenance }
+    - name: watch the realserver until the playbook ends
+      wait_healthy: { timeout: "{{ timeout }}", watch: true, min_healthy: "{{ min_healthy | default(omit) }}" }

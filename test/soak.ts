@@ -49,7 +49,10 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
       'keepalived-generated',
     ],
   },
-  { steps: ['scenarios'], labs: ['ansible playbooks', 'patch-playbooks', 'maintain-local', 'maintain', 'scripts'] },
+  {
+    steps: ['scenarios'],
+    labs: ['ansible playbooks', 'patch-playbooks', 'maintain-local', 'maintain', 'bad-releases', 'scripts'],
+  },
   {
     steps: [],
     labs: ['stock-hosts', 'stock-firewalls', 'stock-containers', 'hardened-hosts', 'selinux', 'hostile hostile-apply'],

@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
-import { LVSCTL, type LvsctlProcess, startBuiltLvsctl } from './lvsctl-process.ts';
+import { LVSCTL, type LvsctlProcess, startBuiltLvsctl, withoutHold } from './lvsctl-process.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 import { SshDirector } from './ssh-director.ts';
 import { type SshProxy, startSshProxy } from './ssh-proxy.ts';
@@ -29,11 +29,12 @@ const folder = mkdtempSync(join(tmpdir(), 'lvsctl-maintain-'));
 const directors = [new SshDirector('lb1'), new SshDirector('lb2')] as const;
 let webs: readonly OverlayHost[] = [];
 let proxies: readonly SshProxy[] = [];
+let servers = [];
 let count = 0;
 
 beforeAll(async () => {
   const { agent } = directors[0];
-  const servers = [await agent.realserver(1), await agent.realserver(2)];
+  servers = [await agent.realserver(1), await agent.realserver(2)];
   const topology = webTopology({ ports: servers.map(({ port }) => port) })
     .replace('eth1: 10.77.1.11', `eth1: 127.11.${host}.11`)
     .replace('eth1: 10.77.1.12', `eth1: 127.11.${host}.12`);
@@ -51,17 +52,18 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 beforeEach(async () => {
+  for (const server of servers) server.behaviour = 'serve';
   for (const { agent } of directors) {
     agent.ipvs.setCounters(HTTP, WEB1, { active: 0, inactive: 0 });
     await agent.request('POST', '/v1/undrain', { realservers: ['web1', 'web2'] });
   }
-  await expect.poll(weights).toEqual([SERVING, SERVING]);
+  await expect.poll(weights, { timeout: 30_000 }).toEqual([SERVING, SERVING]);
 });
 
 const weights = () => Promise.all(directors.map(({ agent }) => agent.weights()));
 
 const lvsctl = (...args: readonly string[]): LvsctlProcess =>
-  startBuiltLvsctl([...args, '-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')], {
+  startBuiltLvsctl([...withoutHold(args), '-t', join(folder, 'topology.yaml'), '-i', join(folder, 'hosts.yaml')], {
     NO_COLOR: '1',
     XDG_STATE_HOME: folder,
   });
@@ -79,7 +81,7 @@ async function countStarts(web: number, number: number): Promise<string> {
   const { sshd } = webs[web - 1] as OverlayHost;
   const connection = await createConnect()(sshd.host);
   const { steps } = await connection.runScript([
-    { name: 'begun', text: `[ ! -e ~/begun-${number} ] || wc -l <~/begun-${number}` },
+    { name: 'begun', text: `[ ! -e /root/begun-${number} ] || wc -l </root/begun-${number}` },
   ]);
   await connection.close();
   return steps[0]?.stdout.trim() ?? '';
@@ -136,6 +138,26 @@ describe('lvsctl maintain', { tags: ['hosts'] }, () => {
     expect(again.stderr).toMatch(/web1 is still drained by an earlier run .*; this run resumes its maintenance/);
     expect(await weights()).toEqual([SERVING, SERVING]);
     expect([await countStarts(1, number), await countStarts(2, number)]).toEqual(['1', '1']);
+  });
+
+  it('completes an undo that a killed run began, and keeps the output of the work', async () => {
+    const undo = createBlockingCommand();
+    const args = ['maintain', 'web1', 'web2', '--run', 'echo no space; exit 4', '--undo', undo.command];
+    const running = lvsctl(...args);
+    await running.waitForStderr(/web1: step 2\/4, undoing .*: running the command\n/);
+    running.kill();
+    await running.ended;
+    const again = lvsctl(...args);
+    await again.waitForStderr(/web1: step 2\/4, undoing .*: running the command\n/);
+    undo.finish();
+    const { exitCode, stderr } = await again.ended;
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('hint: old release: web1, web2\n')]);
+    expect([await weights(), await countStarts(1, undo.number)]).toEqual([[SERVING, SERVING], '1']);
+    const onlyIf = 'grep -qs "no space" /var/lib/lvsctl/maintenance.failed || exit 1';
+    const last = await lvsctl('maintain', 'web1', 'web2', '--run', 'true', '--only-if', onlyIf).ended;
+    expect(last.stdout).toMatch(
+      /^web1 .* changed=1 .*\nweb2 .* changed=0 .* skipped=1|^web2 .* skipped=1 .*\nweb1 .* changed=1/m,
+    );
   });
 
   const killPoints = fc.sample(
@@ -196,7 +218,8 @@ describe('lvsctl maintain --local', { tags: ['hosts'] }, () => {
     expect((await lvsctl('drain', 'web1', '-i', windows).ended).exitCode).toBe(0);
     expect((await lvsctl('undrain', 'web1', '-i', windows).ended).exitCode).toBe(0);
     const files = ['-t', topology, '-i', join(folder, 'hosts.yaml')];
-    const { exitCode, stderr } = await startBuiltLvsctl([...args, ...files], { XDG_STATE_HOME: folder }).ended;
+    const { exitCode, stderr } = await startBuiltLvsctl([...withoutHold(args), ...files], { XDG_STATE_HOME: folder })
+      .ended;
     expect(exitCode, stderr).toBe(0);
     expect(stderr).toContain('local| batch web2');
     expect(await weights()).toEqual([SERVING, SERVING]);
@@ -222,18 +245,33 @@ describe('lvsctl maintain --local', { tags: ['hosts'] }, () => {
 });
 
 /** Writes a playbook that handles one host at a time, like playbooks/rolling-maintenance.yaml. */
-function writeRollingPlaybook(command: string): string {
+function writeRollingPlaybook(command: string, ...more): string {
   const file = join(folder, 'rolling.yaml');
   const tasks = [
     { name: 'drain', drain: { reason: 'maintenance' } },
     { name: 'work', command: { argv: ['sh', '-c', command] } },
     { name: 'undrain', undrain: {} },
+    ...more,
   ];
   writeFileSync(file, JSON.stringify([{ hosts: 'web*', serial: 1, gather_facts: false, tasks }]));
   return file;
 }
 
 describe('a rolling playbook', { tags: ['hosts'] }, () => {
+  it('calls a drain off if a watched host fails, and drains that host instead', async () => {
+    const WEB2 = '127.0.0.22:80';
+    directors[0].agent.ipvs.setCounters(HTTP, WEB2, { active: 2 });
+    onTestFinished(() => directors[0].agent.ipvs.setCounters(HTTP, WEB2, { active: 0 }));
+    const running = lvsctl('play', writeRollingPlaybook('true', { wait_healthy: { watch: true, min_healthy: 0 } }));
+    await running.waitForOutput(/web2.*2 connections left/);
+    servers[0].behaviour = 'fail';
+    const { exitCode, stderr } = await running.ended;
+    expect([exitCode, await weights()], stderr).toEqual([3, [DRAINED, DRAINED]]);
+    expect(stderr).toMatch(
+      /^error: web2: .*the drain was called off[\s\S]*^error: web1: failed after[\s\S]*^warning: web1 stays drained/m,
+    );
+  });
+
   it('finishes the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('play', writeRollingPlaybook(command));

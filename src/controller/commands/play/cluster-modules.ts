@@ -41,24 +41,37 @@ import {
 import { listRemovalObstacles, requireHostsUnused, requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import { describeFailures, printVerification } from '../context/verification.ts';
-import { createFailedResult, drainHosts, type TrafficContext, waitUntilHealthy } from './drain-and-health-modules.ts';
-import { failoverFrom } from './failover-module.ts';
+import {
+  createFailedResult,
+  drainHosts,
+  type TrafficContext,
+  waitUntilHealthy,
+  watchHosts,
+} from './drain-and-health-modules.ts';
+import { evacuate, failoverFrom } from './failover-module.ts';
+import { PlayWatch } from './play-watch.ts';
 import { undrainHosts } from './undrain-module.ts';
 
 export interface ClusterModulesContext extends Pick<TrafficContext, 'config' | 'doing' | 'note' | 'drainedHosts'> {
   readonly interrupt: Interrupt;
 }
 
+export interface WatchedCluster extends PlaybookCluster {
+  /** Ends the watch, takes the MASTER roles from failed directors, and returns a message for each failure. */
+  readonly end: () => Promise<string[]>;
+}
+
 export function createPlaybookCluster(
   cliOptions: ClusterOptions,
   output: Output,
   { interrupt, ...sharedContext }: ClusterModulesContext,
-): PlaybookCluster {
+): WatchedCluster {
   // Ignore --limit here: each task names its own hosts, and the rest of the cluster must still be read.
   const options = { ...cliOptions, limit: undefined };
   const { signal } = interrupt;
   // A running task, such as a drain or failover, may finish after the first Ctrl-C. Only the second Ctrl-C aborts it.
-  const context: TrafficContext = { ...sharedContext, options, signal, stopping: () => signal.aborted };
+  const base = { ...sharedContext, options, signal, stopping: () => signal.aborted };
+  const context: TrafficContext = { ...base, watch: new PlayWatch(base) };
   return {
     apply: (part, hosts, check, overrides = NO_OVERRIDES) =>
       runApplyTask(options, output, part, { hosts, check, interrupt, ...overrides }),
@@ -67,7 +80,20 @@ export function createPlaybookCluster(
     undrain: (realservers, request) => undrainHosts(context, realservers, request),
     failover: (director, request) => failoverFrom(context, director, request),
     waitUntilHealthy: (hosts, timeoutMs) => waitUntilHealthy(context, hosts, timeoutMs),
+    watch: (hosts, forMs) => watchHosts(context, hosts, forMs),
+    end: () => endWatch(context),
   };
+}
+
+async function endWatch(context: TrafficContext): Promise<string[]> {
+  const { watch, config, stopping } = context;
+  const problems = await watch.end();
+  if (problems === null) return [];
+  for (const { name } of config.directors.filter((director) => watch.failures.has(director.name) && !stopping())) {
+    const { failed, msg } = await evacuate(context, name).catch((error: Error) => createFailedResult(error.message));
+    if (failed) problems.push(`${name} stays in service: ${msg}`);
+  }
+  return [...[...watch.failures].map(([host, why]) => `${host}: ${why}`), ...problems];
 }
 
 const NO_OVERRIDES: ApplyOverrides = { removals: 0, allowsDowngrade: false, force: false };

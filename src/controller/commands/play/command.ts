@@ -66,7 +66,7 @@ Ctrl-C stops after the current tasks or, with \`serial\`, after the current batc
 Exit codes:
   0    success
   2    a host failed
-  3    more hosts failed than the play allows, or too many services would be removed
+  3    more hosts failed than the play allows, a watched host failed, or too many services would be removed
   4    hosts were unreachable, but none failed
   5    invalid playbook, inventory or usage
   6    another run holds the cluster lock
@@ -152,6 +152,9 @@ async function executePlaybook(
     : openPlayHistory(playbook, playHosts.limit ?? playHosts.hosts.map(({ name }) => name));
   let end: PlaybookOutcome | undefined;
   const doing = (host: string, what: string) => reporter.report({ type: 'doing', host, what });
+  const { config, options } = playHosts;
+  const cluster =
+    config && createPlaybookCluster(options, output, { doing, note: reporter.note, drainedHosts, interrupt, config });
   try {
     end = await runPlaybook(playbook, playHosts, {
       ...settings,
@@ -164,23 +167,15 @@ async function executePlaybook(
         history?.record(event);
         reporter.report(event);
       },
-      cluster:
-        playHosts.config === null
-          ? null
-          : createPlaybookCluster(playHosts.options, output, {
-              doing,
-              note: reporter.note,
-              drainedHosts,
-              interrupt,
-              config: playHosts.config,
-            }),
+      cluster,
       localFile: createLocalFileFinder(playbook.file),
       environment: process.env,
       promptOperator: createPromptHandler(output),
     });
+    const watched = (await cluster?.end()) ?? [];
     reporter.end();
     logHostResults(end);
-    return printPlayResult(end, [...drainedHosts], interrupt.signal.aborted, output);
+    return printPlayResult(end, watched, [...drainedHosts], interrupt.signal.aborted, output);
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
     const hints = [...drainedHosts].map((name) => `${name} stays drained`);
@@ -193,6 +188,7 @@ async function executePlaybook(
       },
     );
   } finally {
+    await cluster?.end();
     history?.close(end);
     reporter.end();
     interrupt.end();
@@ -214,11 +210,13 @@ export function createPromptHandler(output: Output): PlayOptions['promptOperator
 
 /**
  * Prints the recap and errors, and returns the exit code.
+ * @param watched - what went wrong with the hosts that `wait_healthy` watched
  * @param drainedHosts - realservers that the run left drained; they are reported only if the run failed, because a
  * successful playbook may leave them drained on purpose
  */
 function printPlayResult(
   { hosts, ended, notBegun }: PlaybookOutcome,
+  watched: readonly string[],
   drainedHosts: readonly string[],
   isAborted: boolean,
   output: Output,
@@ -226,13 +224,18 @@ function printPlayResult(
   const recaps = hosts.map(({ host, counts }) => ({ host, ...counts }));
   const outcomes: Outcome[] = [
     ...hosts.map(({ outcome, code }) => (code === undefined ? outcome : exitCodeToOutcome(code))),
+    ...watched.map(() => 'policy' as const),
     ...(ended === 'policy' ? ['policy' as const] : ended === 'stopped' ? ['interrupted' as const] : []),
   ];
   const code = toExitCode(outcomes);
   const drained = code === EXIT.success ? [] : drainedHosts;
-  output.event({ type: 'end', ended, hosts, notBegun, drained, code });
+  output.event({ type: 'end', ended, hosts, notBegun, drained, code, ...(watched.length > 0 && { watched }) });
   output.text(`\n${formatRecap(recaps, output.style)}`);
   for (const { host, failure } of hosts) if (failure !== null) output.error(`${host}: ${failure}`);
+  for (const message of watched.filter(
+    (text) => !hosts.some(({ host, failure }) => failure?.endsWith(text.replace(`${host}: `, ''))),
+  ))
+    output.error(message);
   if (ended !== 'done') output.error(formatStopReason(ended, notBegun));
   if (ended === 'stopped') {
     const rest = isAborted ? ', and aborted tasks may still be running on the hosts' : '';

@@ -1,31 +1,30 @@
 /** Implements the playbook modules `drain`, which behaves like `lvsctl drain`, and `wait_healthy`. */
 
 import type { Config } from '../../../model/config/config.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { withDirectorPool } from '../../cluster/director-pool.ts';
 import { drain, type RealserverDrainResult } from '../../cluster/drain/drain.ts';
 import { formatClients } from '../../cluster/drain/drain-messages.ts';
 import { findDrainObjections, getDrainTimeout } from '../../cluster/drain/drain-plan.ts';
 import { formatRemaining } from '../../cluster/drain/progress.ts';
-import { planWorkDrains } from '../../cluster/drain/work-drains.ts';
+import { releaseDrains } from '../../cluster/drain/undrain.ts';
+import { planDrainRelease, planWorkDrains } from '../../cluster/drain/work-drains.ts';
 import { HostError } from '../../cluster/host-failure.ts';
+import { createHarmFinder } from '../../cluster/maintenance/drain-harm.ts';
 import { findHostProblem, toHealthSubject } from '../../cluster/maintenance/host-health.ts';
 import { pollUntil } from '../../cluster/poll-clock.ts';
+import { EXIT } from '../../output/exit-code.ts';
 import type { DrainTaskOptions, ResultsByHost } from '../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../playbook/definition/module-result.ts';
 import { type DirectorSession, requireDrainTargets, withDirectors } from '../context/director-session.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
+import { openCluster } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
+import type { PlayWatch, PlayWatchOptions } from './play-watch.ts';
 
-export interface TrafficContext {
-  readonly config: Config;
-  readonly options: ClusterOptions;
-  readonly doing: (host: string, what: string) => void;
-  readonly note: (message: string) => void;
-  /** Realservers that this run has drained and not yet undrained. */
-  readonly drainedHosts: Set<string>;
-  readonly stopping: () => boolean;
+export interface TrafficContext extends PlayWatchOptions {
   readonly signal: AbortSignal;
+  readonly watch: PlayWatch;
 }
 
 export async function drainHosts(
@@ -36,6 +35,8 @@ export async function drainHosts(
   const names = filterServingHosts(context.config, hosts, task.services);
   const others = mapAllTo(hosts, { changed: false });
   if (names.length === 0) return others;
+  const { objection } = context.watch;
+  if (objection !== null) return mapAllTo(hosts, createRefusal(`nothing was drained: ${objection}`));
   const request = { verb: 'drain', names, services: task.services } as const;
   const work = (session: DirectorSession) => executeDrain(context, session, names, task);
   return new Map([...others, ...(await withDirectors(context.options, request, work, context.signal))]);
@@ -56,7 +57,7 @@ export function filterServingHosts(
 }
 
 async function executeDrain(
-  { doing, note, stopping, drainedHosts }: TrafficContext,
+  { doing, note, stopping, drainedHosts, watch }: TrafficContext,
   { config, subjects, states, agents, absent, openRealserver }: DirectorSession,
   names: readonly string[],
   { check, wait, timeoutMs, onTimeout, reason, force }: DrainTaskOptions,
@@ -67,6 +68,13 @@ async function executeDrain(
   const isNew = (name: string) => orders.some(({ realservers }) => realservers.includes(name));
   if (check) return new Map(names.map((name) => [name, { changed: isNew(name) }]));
   for (const name of names.filter(isNew)) drainedHosts.add(name);
+  for (const name of names) watch.onTakeOut(name, states, reason);
+  const findHarm = createHarmFinder(config, states, force ? [] : subjects);
+  let harm: string | null = null;
+  const isHarmful = (now: readonly AgentState[]): boolean => {
+    harm ??= watch.objection ?? (wait ? findHarm(now) : null);
+    return harm !== null;
+  };
   const { realservers, failures, warnings } = await drain({
     targets: subjects,
     requests: orders,
@@ -77,16 +85,39 @@ async function executeDrain(
     doing,
     note,
     stopping,
+    isHarmful,
     openRealserver,
     onTimeout,
     waitMs: wait ? (timeoutMs ?? getDrainTimeout(config, subjects)) : null,
   });
+  if (harm === null) await watch.settle();
+  const objection = harm ?? watch.objection;
+  if (objection !== null) {
+    const own = subjects.filter(({ realserver }) => isNew(realserver));
+    const outcome = await callOffDrain(agents, own, reason, drainedHosts);
+    return mapAllTo(names, createRefusal(`${outcome}: ${objection}`));
+  }
   const [failure] = failures;
   if (failure !== undefined) return mapAllTo(names, createFailedResult(failure.message));
   const shown = warnings.length === 0 ? {} : { shown: warnings.join('; ') };
   return new Map(
     realservers.map((result) => [result.realserver, { ...toDrainResult(result, isNew(result.realserver)), ...shown }]),
   );
+}
+
+/** @returns what has happened, as a clause */
+async function callOffDrain(
+  agents: DirectorSession['agents'],
+  targets: DirectorSession['subjects'],
+  reason: string,
+  drainedHosts: Set<string>,
+): Promise<string> {
+  const states = await Promise.all([...agents.values()].map((agent) => agent.state()));
+  const releases = targets.map((target) => planDrainRelease(states, target, (text) => text === reason));
+  const [failure] = (await releaseDrains(releases, agents)).failures;
+  if (failure !== undefined) return `the drain should end, but cannot (${failure.message})`;
+  for (const { realserver } of targets) drainedHosts.delete(realserver);
+  return 'the drain was called off';
 }
 
 function toDrainResult(result: RealserverDrainResult, changed: boolean): ModuleResult {
@@ -109,6 +140,20 @@ export function mapAllTo(names: readonly string[], result: ModuleResult): Result
 
 export function createFailedResult(msg: string): ModuleResult {
   return { changed: false, failed: true, msg };
+}
+
+/** The result of a task that a safety check has stopped. */
+export function createRefusal(msg: string): ModuleResult {
+  return { ...createFailedResult(msg), exit_code: EXIT.policy };
+}
+
+export async function watchHosts(
+  { watch }: TrafficContext,
+  hosts: readonly string[],
+  forMs: number | null,
+): Promise<ResultsByHost> {
+  if (hosts.length > 0) await watch.add(hosts, forMs);
+  return new Map([...watch.failures].map(([host, why]) => [host, createRefusal(why)]));
 }
 
 const HEALTH_POLL_INTERVAL_MS = 2_000;

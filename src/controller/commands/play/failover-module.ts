@@ -2,7 +2,7 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
-import { type DirectorView, findReadState, isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isRead, listReadStates } from '../../../model/status/director-view.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { listParts, selectNextInstances } from '../../cluster/failover/batch-moves.ts';
 import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
@@ -23,13 +23,34 @@ import { openCluster } from '../context/load-cluster.ts';
 import { lockDirectors } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 import { describeFailures } from '../context/verification.ts';
-import { createFailedResult, type TrafficContext } from './drain-and-health-modules.ts';
+import { createFailedResult, createRefusal, type TrafficContext } from './drain-and-health-modules.ts';
 
 /**
  * Moves the MASTER role of VRRP instances away from the director. If the request names an instance, only that instance
  * is moved. With the option `back`, instances are moved to their preferred directors instead.
  */
 export async function failoverFrom(
+  context: TrafficContext,
+  director: string,
+  request: FailoverTaskOptions,
+): Promise<ModuleResult> {
+  const { watch } = context;
+  await watch.settle();
+  return watch.objection === null
+    ? moveRoles(context, director, request)
+    : createRefusal(`no role was moved: ${watch.objection}`);
+}
+
+/** Moves all MASTER roles away from a director that has failed. */
+export function evacuate(context: TrafficContext, director: string): Promise<ModuleResult> {
+  const request = { instance: null, to: null, back: false, force: false, check: false, waitMs: EVACUATION_WAIT_MS };
+  return moveRoles(context, director, request);
+}
+
+/** How long to wait for connections to be synced to the successor, as in `maintain`. */
+const EVACUATION_WAIT_MS = 120_000;
+
+async function moveRoles(
   context: TrafficContext,
   director: string,
   request: FailoverTaskOptions,
@@ -41,6 +62,7 @@ export async function failoverFrom(
     if (missing) return createFailedResult(`failover requires all directors to be reachable: ${missing.message}`);
     if (!request.check)
       await lockDirectors(pool, createLockHolder(`failover of ${cluster.config.cluster}`), { signal });
+    if (!request.check && !request.back) context.watch.onTakeOut(director, listReadStates(await pool.poll()));
     const withAccess = createClusterAccess(cluster, async () => pool.connections, signal);
     return withAccess(request.check ? [] : null, (access) => handOverAll(context, access, pool, director, request));
   });

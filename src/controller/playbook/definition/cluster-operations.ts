@@ -76,4 +76,9 @@ export interface ClusterOperations {
    * @returns a description of the problem for each host that is still unhealthy after the timeout
    */
   readonly waitUntilHealthy: (hosts: readonly string[], timeoutMs: number) => Promise<ReadonlyMap<string, string>>;
+  /**
+   * Watches the hosts until the playbook ends, and first lets them serve for `forMs`, or for the default time.
+   * @returns the results of the hosts that have failed by then
+   */
+  readonly watch: (hosts: readonly string[], forMs: number | null) => Promise<ResultsByHost>;
 }
