@@ -147,16 +147,18 @@ export function findQuorumGaps(
   config: Config,
   states: readonly AgentState[],
   targets: readonly DrainTarget[],
-  couldServe: (state: AgentState, realserver: string, service: string) => boolean = () => true,
+  couldServe: (state: AgentState, realserver: string, service: string) => boolean,
 ): string[] {
   return collectObjections(states, (state) =>
     selectDirectorConfig(config, state.director).services.flatMap((service) => {
       if (state.waiting?.includes(service.name)) return [];
       const names = targets.filter(isDrainedFrom(service)).map(({ realserver }) => realserver);
-      const leaving = new Set(names.filter((name) => couldServe(state, name, service.name)));
+      const missed = service.realservers.filter(
+        ({ name, weight }) => names.includes(name) && weight > 0 && couldServe(state, name, service.name),
+      );
       const serving = findServingRealservers(state, service.name);
-      for (const realserver of service.realservers)
-        if (leaving.has(realserver.name)) serving.add(getDestinationLabel(service, realserver));
+      for (const realserver of missed) serving.add(getDestinationLabel(service, realserver));
+      const leaving = new Set(missed.map(({ name }) => name));
       return findServiceObjections(withOverriddenWeights(service, state.overrides), leaving, serving);
     }),
   );

@@ -20,8 +20,10 @@ export function createHarmFinder(
     before.every((own) => findActiveDrain(own, realserver, service) === undefined) &&
     listServiceChecks(state, service).every((check) => check.realserver !== realserver || check.verdict === 'up');
   const names = targets.map(({ realserver }) => realserver).join(', ');
+  // A service that had lost its quorum before is no reason to refuse the work that may repair it.
+  const hadQuorum = findQuorumGaps(config, before, targets, couldServe).length === 0;
   return (states) => {
-    const [gap] = findQuorumGaps(config, states, targets, couldServe);
+    const [gap] = hadQuorum ? findQuorumGaps(config, states, targets, couldServe) : [];
     const quorum = gap && `cannot keep ${names} drained, because other realservers no longer serve: ${gap}`;
     return findRoleObjections(states, targets)[0] ?? quorum ?? null;
   };

@@ -75,7 +75,10 @@ export class HostLifeCycle {
 
   /** Returns the trackers that were down before the host was taken out (`listExcusedTrackers`). */
   getExcusedTrackers(host: string): ReadonlySet<string> {
-    return this.#excusedTrackers.get(host) ?? new Set();
+    // The first answer stays, so that an undo does not excuse what the work has broken.
+    const excused = this.#excusedTrackers.get(host) ?? new Set();
+    this.#excusedTrackers.set(host, excused);
+    return excused;
   }
 
   /**

@@ -137,7 +137,7 @@ async function start(rollout: Rollout, failed: FailedHosts): Stop {
     listDrainTargets(run.hosts.filter(({ name }) => out.has(name) && !finished.has(name))),
   );
   for (const name of finished.keys())
-    Object.assign(rollout.get(name), { work: 'done' }, !out.has(name) && { skipped: true });
+    Object.assign(rollout.get(name), { work: 'done' }, (!out.has(name) || why !== undefined) && { skipped: true });
   if (why !== undefined) return toPolicyFailure(null, { why, hints: [] });
   for (const name of undoing) {
     rollout.get(name).work = 'unfinished';

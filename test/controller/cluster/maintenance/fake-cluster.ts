@@ -38,6 +38,8 @@ export class FakeMaintenanceCluster {
   readonly connections = new Map<string, number>();
   /** The check error of each unhealthy realserver. */
   readonly unhealthy = new Map<string, string>();
+  /** The healthy realservers that have weight 0. */
+  readonly withoutWeight = new Set<string>();
   /** The directors that do not get the drains of lb1. */
   readonly withoutDrains = new Set<string>();
   readonly unresponsive = new Set<string>();
@@ -196,7 +198,7 @@ export class FakeMaintenanceCluster {
 
   private getState(director: string): AgentState {
     const names = this.config.realservers.map(({ name }) => name);
-    const out = this.out();
+    const out = [...this.out(), ...this.withoutWeight];
     const table = Object.fromEntries(
       names.map((name) => {
         const isOut = out.includes(name) || this.unhealthy.has(name) || (this.primary ?? name) !== name;

@@ -93,6 +93,13 @@ it('ends a drain once the other realservers have failed', async () => {
   expect([cluster.nowMs, cluster.out(), listWork(cluster)]).toEqual([5_000, [], []]);
 });
 
+it('maintains a healthy host of a service that the topology gives no weight', async () => {
+  const cluster = new FakeMaintenanceCluster();
+  for (const realserver of cluster.config.services[0].realservers) realserver.weight = 0;
+  cluster.withoutWeight.add('web1').add('web2');
+  expect([(await cluster.maintain(['web1'])).stop, listWork(cluster).length]).toEqual([null, 1]);
+});
+
 it('M4: keeps waiting for a resync if a poll is missed', async () => {
   const cluster = new FakeMaintenanceCluster();
   cluster.onWork = () => {

@@ -5,6 +5,7 @@
 import type { Config } from '../../../../model/config/config.ts';
 import type { AgentState } from '../../../../model/status/agent-state.ts';
 import { type DirectorView, isUnread, listReadStates } from '../../../../model/status/director-view.ts';
+import { findActiveDrain } from '../../../../model/status/drain.ts';
 import { DirectorBroadcast } from '../../director-broadcast.ts';
 import { type DrainBody, type DrainTarget, findQuorumGaps } from '../../drain/drain-plan.ts';
 import { HostError } from '../../host-failure.ts';
@@ -29,6 +30,10 @@ export interface WatchOptions {
   readonly planDrain: (states: readonly AgentState[], target: DrainTarget) => readonly DrainBody[];
   /** Called once for a host that fails. The host is then no longer watched. */
   readonly onFailure: (host: MaintainedHost, why: string) => void;
+}
+
+function isUndrained(state: AgentState, realserver: string, service: string): boolean {
+  return findActiveDrain(state, realserver, service) === undefined;
 }
 
 export class HostWatch {
@@ -148,7 +153,7 @@ export class HostWatch {
     if (states.length === 0) return;
     const leaving = [...listOut()];
     for (const host of this.undrained.keys()) {
-      let [obstacle] = findQuorumGaps(config, states, listDrainTargets([...leaving, host]));
+      let [obstacle] = findQuorumGaps(config, states, listDrainTargets([...leaving, host]), isUndrained);
       if (obstacle === undefined) {
         leaving.push(host);
         const broadcast = new DirectorBroadcast(connections.agents(), time);
