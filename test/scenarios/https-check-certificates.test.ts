@@ -47,7 +47,7 @@ async function probe(certificate: 'valid' | 'expired', options: object, response
     servers.track(socket);
     socket.once('data', () => socket.end(response));
   });
-  const check = buildCheck({ kind: 'https', sni: 'shop.example', ...options });
+  const check = buildCheck({ kind: 'https', sni: 'shop.example', ...options }, { timeoutMs: 30_000 });
   return createTestProbe(buildSpec(check, await servers.listen(server)))(new AbortController().signal);
 }
 

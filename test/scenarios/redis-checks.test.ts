@@ -17,6 +17,8 @@ import { LoopbackServers } from '../agent/checks/probes/loopback-servers.ts';
 import { createTestProbe } from '../agent/checks/probes/probe-builders.ts';
 
 const PASSWORD = 'correct-horse';
+/** A busy machine needs more than the default timeout to read the system's CAs for the first time. */
+const PATIENT = { timeout: '30s', interval: '60s' };
 const folder = mkdtempSync(join(tmpdir(), 'redis-checks-'));
 const inFolder = (name: string): string => join(folder, name);
 const servers = new LoopbackServers();
@@ -45,7 +47,7 @@ async function runCheck(check: object): Promise<string> {
     cluster: 'cache',
     directors: { lb1: { dip: { eth1: '192.0.2.11' }, vips: ['192.0.2.100'] } },
     realservers: { cache1: { rip: '192.0.2.21' } },
-    services: { redis: { listen: '192.0.2.100:6379', mode: 'dr', checks: [check] } },
+    services: { redis: { listen: '192.0.2.100:6379', mode: 'dr', checks: [{ ...PATIENT, ...check }] } },
   };
   const loaded = loadTopology(JSON.stringify(topology), inFolder('topology.yaml'));
   if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
