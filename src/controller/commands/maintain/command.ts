@@ -1,6 +1,6 @@
 /** `lvsctl maintain`: drains hosts in batches, runs a command or playbook on them, and returns them to service. */
 
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
@@ -111,14 +111,29 @@ export function maintainCommand(): Command {
     .option(
       '--gate <command>',
       'a shell command on this machine that must succeed before the first batch and after each one',
+      refuseSecondCommand,
     )
-    .option('--undo <command>', 'the shell command that takes the work back on a host that has failed')
-    .option('--only-if <command>', 'a shell command that exits with 0 if a host needs the work, or with 1 to skip it');
+    .option(
+      '--undo <command>',
+      'the shell command that takes the work back on a host that has failed',
+      refuseSecondCommand,
+    )
+    .option(
+      '--only-if <command>',
+      'a shell command that exits with 0 if a host needs the work, or with 1 to skip it',
+      refuseSecondCommand,
+    );
   return addLimitOptions(command)
     .addHelpText('after', EXAMPLES)
     .action(async (names: string[]) => {
       process.exitCode = await run(names, command.optsWithGlobals<MaintainOptions>());
     });
+}
+
+/** Commander would keep only the last value, and a gate that is dropped would let a bad release through. */
+function refuseSecondCommand(command: string, previous: string | undefined): string {
+  if (previous === undefined) return command;
+  throw new InvalidArgumentError('Give this option only once. To run several commands, join them with &&.');
 }
 
 function addLimitOptions(command: Command): Command {

@@ -1,6 +1,7 @@
 /** A release that passes its tests and fails later: the watch, `--min-healthy`, `--gate`, `--undo` and `--only-if`. */
 import { describe, expect, it } from 'vitest';
 import { createHostFailure } from '../../../../src/controller/cluster/host-failure.ts';
+import { maintainCommand } from '../../../../src/controller/commands/maintain/command.ts';
 import { parseMaintainOptions } from '../../../../src/controller/commands/maintain/settings.ts';
 import { FakeMaintenanceCluster, START } from './fake-cluster.ts';
 
@@ -356,6 +357,32 @@ describe('--only-if', () => {
     await cluster.maintain(['web1'], { onlyIf: answer({ web1: 1 }) });
     expect([listWorked(cluster), cluster.out()]).toEqual([['web1'], []]);
   });
+});
+
+it.each(['web1 web2 web3 web4', 'web4 web3 web2 web1', 'web3 web1 web4 web2'])(
+  'undoes a bad release with all options together, and the hosts in the order %s',
+  async (order) => {
+    const names = order.split(' ');
+    const [unneeded, good, bad, spared] = names;
+    const cluster = setUp({ [bad]: 40_000, [spared]: 40_000 }, 4);
+    for (const { realservers } of [cluster.config, ...cluster.config.services])
+      realservers.sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
+    const end = await cluster.maintain(names, {
+      minHealthyMs: 60_000,
+      gate: async () => DONE,
+      undo: cluster.undo,
+      onlyIf: async (hosts) => new Map(hosts.map((host) => [host, host === unneeded ? exit(host, 1) : DONE])),
+    });
+    expect(summarize(end)).toEqual([`${unneeded} done not needed`, `${good} done done`, `${bad} unhealthy undone`]);
+    expect([end.stop?.kind, end.notBegun, cluster.out()]).toEqual(['policy', [spared], []]);
+  },
+);
+
+it.each(['--gate', '--undo', '--only-if'])('refuses a second %s, which would replace the first', (option) => {
+  const command = maintainCommand()
+    .exitOverride()
+    .configureOutput({ writeErr: () => {} });
+  expect(() => command.parseOptions([option, 'false', option, 'true'])).toThrow(/only once/);
 });
 
 it('names all wrong options at once', () => {
