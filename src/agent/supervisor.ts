@@ -3,6 +3,7 @@
  * drawn in docs/architecture.md.
  */
 
+import { selectDirectorConfig } from '../model/config/per-director.ts';
 import { findRenamedInstances } from '../model/config/renamed-instances.ts';
 import type { AgentState } from '../model/status/agent-state.ts';
 import { formatMetrics } from '../model/status/metrics.ts';
@@ -10,7 +11,7 @@ import { StateCollector } from './api/state-collector.ts';
 import { EXPIRED } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import { takeSnapshot } from './decisions/agent-view.ts';
-import { findUndoCause, type TrialWatch, watchTrial } from './decisions/trial.ts';
+import { type Announcements, findUndoCause, type TrialWatch, watchTrial } from './decisions/trial.ts';
 import type { Transition } from './notify/state-changes.ts';
 import { pause } from './runtime/pause.ts';
 import { Components, type EventHandlers } from './supervisor-components.ts';
@@ -168,25 +169,33 @@ export class Supervisor {
 
   #onActivated(stored: StoredConfig | null): void {
     const { activeConfig, checks, holdManager, peerSync } = this.components;
-    if (activeConfig.trial === null) checks.forgetResults();
+    const confirmed = activeConfig.trial?.confirmed;
+    if (confirmed === undefined) checks.forgetResults();
+    checks.resets.confirmed = confirmed && selectDirectorConfig(confirmed.config, confirmed.self);
     holdManager.configure(stored);
-    peerSync.configure(stored, activeConfig.trial?.confirmed.generation);
+    peerSync.configure(stored, confirmed?.generation);
   }
 
   #beginTrial(isAtStart: boolean): void {
-    const { view, announcer, checks } = this.components;
+    const { view, checks } = this.components;
+    if (!isAtStart) checks.resets.confirmed = this.stored?.config;
     checks.rememberResults(isAtStart);
-    this.#trialWatch = watchTrial(takeSnapshot(view), announcer.announcedVips);
+    this.#trialWatch = watchTrial(takeSnapshot(view), this.#announcements);
+  }
+
+  get #announcements(): Announcements {
+    const { announcer, trackers, view } = this.components;
+    return { announced: announcer.announcedVips, trackers: trackers.listAllAnnounced(view.stored) };
   }
 
   #updateTrial(): void {
-    const { activeConfig, announcer } = this.components;
+    const { activeConfig } = this.components;
     const { trial } = activeConfig;
     if (trial === null || this.#trialWatch === undefined || activeConfig.isChanging) return;
-    const [view, { announcedVips }] = [takeSnapshot(this.components.view), announcer];
-    this.#trialWatch = watchTrial(view, announcedVips, this.#trialWatch);
+    const [view, announcements] = [takeSnapshot(this.components.view), this.#announcements];
+    this.#trialWatch = watchTrial(view, announcements, this.#trialWatch);
     const cause =
-      view.nowMs >= trial.untilMs ? EXPIRED : findUndoCause(view, announcedVips, trial.confirmed, this.#trialWatch);
+      view.nowMs >= trial.untilMs ? EXPIRED : findUndoCause(view, announcements, trial.confirmed, this.#trialWatch);
     if (cause === undefined) return;
     activeConfig.undo(cause).catch(({ message }: Error) => {
       this.system.journal.log('error', 'agent.reconcile_failed', `cannot undo the trial: ${message}`);

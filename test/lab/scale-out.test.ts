@@ -111,6 +111,26 @@ it('sends no route change when an agent is restarted, killed or upgraded, or whe
   await apply(lab(), 'bgp');
 }, 600_000);
 
+it('keeps the table across a restart while a realserver is dead and the list is not in address order', async () => {
+  const reverse = (text) => text.replace(/(^ +web\d:.*\n)+/m, (lines) => lines.match(/.*\n/g).reverse().join(''));
+  expect(await applyEdited(lab(), 'bgp', reverse)).toContain('lb1');
+  await sh(lab(), 'web1', 'systemctl stop nginx');
+  try {
+    const readWeights = `ipvsadm -Sn | awk '/^-a/ { print $5, $NF }' | sort`;
+    await eventually(
+      () => runOnAll(lab(), DIRECTORS, readWeights),
+      (tables) => tables.every((table) => table.includes('.21:80 0')),
+      60_000,
+    );
+    const before = await sh(lab(), 'lb1', readWeights);
+    const restart = `systemctl restart lvs-agent; for n in $(seq 30); do ${readWeights}; sleep 0.1; done | sort -u`;
+    expect(await withoutFailedRequests(lab(), [URL], () => sh(lab(), 'lb1', restart))).toBe(before);
+  } finally {
+    await sh(lab(), 'web1', 'systemctl start nginx');
+    await apply(lab(), 'bgp');
+  }
+}, 600_000);
+
 it('moves the traffic away from a hung agent, and keeps serving when all agents are dead', async () => {
   const countLost = await openConnections(lab(), 100, 3);
   await withoutFailedRequests(lab(), [URL], async () => {

@@ -135,13 +135,60 @@ describe('slow start at weight 1', () => {
       1, 1, 1, 1, 1, 1,
     ]);
     expect(policies[0]).toMatchObject({ quorum: { alive: 3 }, rising: [{ realserver: 'web3', weight: 1 }] });
-    const full = scheduler === 'wlc' ? 100 : 10;
+    const full = scheduler === 'wlc' ? 1_000 : 10;
     await eventually(
       () => sh(lab(), 'lb1', `ipvsadm -Ln -t ${VIP}:80`),
       (table) => new RegExp(`${front('web3')}:80 +Route +${full} `).test(table),
       60_000,
     );
     await expectExit(0, 'doctor');
+  });
+
+  it('gives a rising share of short connections with each scheduler that claims it', LONG, async () => {
+    const hashing = (name) => ({
+      scheduler: { name, flags: ['port'] },
+      realservers: HOSTS.map((host) => ({ name: host, weight: 30 })),
+    });
+    const kinds = {
+      default: {},
+      wrr: { scheduler: 'wrr' },
+      twos: { scheduler: 'twos' },
+      sh: hashing('sh'),
+      mh: hashing('mh'),
+    };
+    const names = Object.keys(kinds);
+    const vips = names.map((_name, index) => `10.77.1.${100 + index}`);
+    const toService = (name, index) => [
+      name,
+      { listen: `${vips[index]}:80`, mode: 'dr', slow_start: '60s', ...kinds[name] },
+    ];
+    await deploy({
+      vrrp: { public: { vrid: 51, vips, prefer: DIRECTORS } },
+      services: Object.fromEntries(names.map(toService)),
+    });
+    await expectExit(0, 'drain', 'web3', '--yes');
+    await eventually(readState, ({ policies }) => policies.every(({ rising }) => rising.length === 0), 90_000);
+    /** Returns the percentage of the requests that web3 answers in each service. */
+    const measure = (durationMs) =>
+      Promise.all(
+        vips.map(async (vip) => {
+          const plan = { intervalMs: 50, timeoutMs: 5_000, durationMs, freshSource: true };
+          const { servers, sent, failed } = await startRequests(lab(), `http://${vip}/`, plan).report;
+          expect(failed).toBe(0);
+          return Math.round((100 * (servers.web3?.count ?? 0)) / sent);
+        }),
+      );
+    await measure(30_000);
+    await sh(lab(), 'lb1', 'lvs-agent ctl undrain web3');
+    const periods = [await measure(20_000), await measure(20_000), await measure(20_000), await measure(20_000)];
+    for (const [index, name] of names.entries()) {
+      const [first, second, third, after] = periods.map((shares) => shares[index]);
+      const text = `${name}: web3 got ${first}%, ${second}%, ${third}% and then ${after}%`;
+      console.log(text);
+      expect
+        .soft([first < 15, first < second, second < 30, third > 20, after > 24 && after < 43], text)
+        .not.toContain(false);
+    }
   });
 });
 

@@ -100,15 +100,19 @@ export class TableReport {
     desired: DesiredService | undefined,
   ): Pick<CachedService, 'order' | 'names'> {
     const service = desired && this.#services.get(desired.name);
-    const names = service && new Map(service.realservers.map(({ address, name }) => [address, name]));
+    // Two realservers can share an address if their ports differ.
+    const byAddress = service && Map.groupBy(service.realservers, ({ address }) => address);
+    const findName = ({ address, port }: IpvsDestination): string => {
+      const candidates = byAddress?.get(address) ?? [];
+      const found = candidates.find((own) => own.port === port) ?? candidates.find((own) => !own.port) ?? candidates[0];
+      return found?.name ?? SORRY_SERVER_NAME;
+    };
     const positions = new Map(desired?.destinations.map((destination, index) => [destinationKey(destination), index]));
     const ranks = destinations.map(({ destination }) => positions.get(destinationKey(destination)) ?? positions.size);
     return {
       order: destinations.map((_destination, index) => index).toSorted((a, b) => (ranks[a] ?? 0) - (ranks[b] ?? 0)),
       names: destinations.map(({ destination }, index) =>
-        ranks[index] === positions.size || names === undefined
-          ? null
-          : (names.get(destination.address) ?? SORRY_SERVER_NAME),
+        ranks[index] === positions.size || service === undefined ? null : findName(destination),
       ),
     };
   }

@@ -62,7 +62,7 @@ export class StateCollector {
       lent: this.#components.temporarySysctls.all,
       exchange: { ...peerSync.readFingerprints(), peers: peerSync.peers(toEpochMs) },
       vrrp: { alive: vrrpClient.isAlive, report: vrrpClient.report },
-      getTrackerProblem: (kind, name) => trackers.getProblem(kind, name),
+      describeTracker: (tracker) => trackers.describe(tracker),
       alarms: [
         ...this.#collectAlarms(),
         ...view.errors,

@@ -20,7 +20,7 @@ import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
 import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
-import type { FullReport, InstanceReport, TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
+import type { FullReport, InstanceReport, TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 
 export interface StateInputs {
   readonly config: Config | null;
@@ -46,11 +46,7 @@ export interface StateInputs {
   /** The sysctls that the agent has changed temporarily and will restore. */
   readonly lent: NonNullable<AgentState['lent']>;
   readonly vrrp: { readonly alive: boolean; readonly report: FullReport | undefined };
-  /**
-   * Returns why a tracked script last failed, or why a tracked file cannot be checked. Returns null if there is no
-   * problem.
-   */
-  readonly getTrackerProblem: (kind: TrackerKind, name: string) => string | null;
+  readonly describeTracker: (tracker: TrackerReport) => InstanceState['trackers'][number];
   readonly alarms: readonly string[];
   readonly metadata: Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt'> & {
     readonly config: AgentState['config'];
@@ -114,7 +110,7 @@ function getInstanceAlarms(instance: InstanceState): string[] {
   ];
 }
 
-function buildInstanceState(report: InstanceReport, { getTrackerProblem, config }: StateInputs): InstanceState {
+function buildInstanceState(report: InstanceReport, { describeTracker, config }: StateInputs): InstanceState {
   const configured = config?.instances.find(({ name }) => name === report.name);
   const { vips, probingVips, transitions = 0, trackers = [], owners = [], strangers = [], ...rest } = report;
   return {
@@ -124,7 +120,7 @@ function buildInstanceState(report: InstanceReport, { getTrackerProblem, config 
     owners: [...owners],
     strangers: strangers.map((router) => ({ ...router, addresses: [...router.addresses] })),
     transitions,
-    trackers: trackers.map((tracker) => ({ ...tracker, error: getTrackerProblem(tracker.kind, tracker.name) })),
+    trackers: trackers.map(describeTracker),
     ...(configured === undefined ? {} : { speech: getVrrpParameters(configured) }),
   };
 }

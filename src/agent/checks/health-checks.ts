@@ -1,19 +1,21 @@
 /** Runs the health checks, and rates each service by their results. The logic, which does no I/O, is in health/. */
 
 import type { Config } from '../../model/config/config.ts';
+import { indexServices } from '../../model/config/find-service.ts';
 import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
-import type { TableInputs } from '../ipvs/table/desired-table.ts';
+import type { TableInputs } from '../ipvs/table/table-inputs.ts';
 import { findOverride } from '../ipvs/table/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
+import { findSuccessors, type HealthOfService } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
-import { renameRealservers } from './health/renamed-health.ts';
-import type { ServiceHealth } from './health/service-health.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
 import { Prober } from './prober.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
+import { ResetGuard } from './reset-guard.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
 
 export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOptions, 'clock' | 'prober'> {
@@ -35,14 +37,16 @@ export interface CheckChange {
 
 interface EarlierResults {
   readonly probes: ReturnType<Prober['copyResults']>;
-  readonly services: ReadonlyMap<string, ServiceHealth>;
+  readonly services: readonly HealthOfService[];
   readonly hasTrialNames: boolean;
 }
 
 export class HealthChecks {
   readonly prober: Prober;
   readonly policies: ServicePolicies;
+  readonly resets: ResetGuard;
   readonly #options: HealthChecksOptions;
+  #services: readonly ServiceConfig[] = [];
   #skipsJitter = false;
   #earlier: EarlierResults | undefined;
 
@@ -62,6 +66,10 @@ export class HealthChecks {
       onHealthChange: (...change) => {
         onResult(events.logHealthChange(...change));
         options.onHealthChange();
+        const [spec, { verdict }] = change;
+        const failed = verdict === 'down' && !spec.check.role ? listUsers(spec) : [];
+        for (const service of failed.flatMap((user) => indexServices(this.#services).get(user.service) ?? []))
+          this.resets.hurry(service);
       },
       // A role that leaves one realserver arrives at another.
       onRoleDoubt: (spec) => {
@@ -80,6 +88,7 @@ export class HealthChecks {
       prober: this.prober,
       onSuspect: (service, member) => events.logSuspect(service, member, clock.now()),
     });
+    this.resets = new ResetGuard(this.prober, this.policies);
   }
 
   get view(): AgentView['checks'] {
@@ -88,6 +97,8 @@ export class HealthChecks {
   }
 
   configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {
+    const before = this.#services;
+    this.#services = config?.services ?? [];
     this.policies.configure(config, entries, renames);
     // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
     this.#skipsJitter = cause === 'role';
@@ -96,15 +107,19 @@ export class HealthChecks {
     const names = new Set(newKeys.flatMap((key) => plan.users.get(key) ?? []).map(({ service }) => service));
     const affected = config && { ...config, services: config.services.filter(({ name }) => names.has(name)) };
     const destinations = plan.destinations.filter(({ service }) => names.has(service));
+    const changed = pairServices(before, affected?.services ?? [], renames);
     const getCurrent =
-      cause === 'start' || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), renames);
-    const getEarlier = cause === 'return' ? this.#restoreResults(names, renames) : undefined;
+      cause === 'start' || names.size === 0 ? null : snapshotHealth(this.prober, this.#options.clock.now(), changed);
+    const getEarlier = cause === 'return' ? this.#restoreResults(affected?.services ?? [], renames) : undefined;
     const getPrevious: PreviousHealthLookup | null =
-      getCurrent && ((...destination) => getEarlier?.(...destination) ?? getCurrent(...destination));
+      getCurrent && ((...destination) => chooseResult(getEarlier?.(...destination), getCurrent(...destination)));
     const initial = affected && buildInitialStates(affected, { ...plan, destinations }, entries, getPrevious);
     this.prober.configure(plan, initial ?? undefined);
     // The earlier results may be out of date, or lost in a restart.
     if (cause === 'return') this.prober.runNewProbes(true);
+    // A realserver that replaces another one may be the only one, so it must not wait for its warm-up.
+    else if (changed.some(([old, next]) => findSuccessors(old, next).size < old.realservers.length))
+      this.prober.runNewProbes();
   }
 
   /**
@@ -120,17 +135,23 @@ export class HealthChecks {
   }
 
   /** @param changed - the services that get other probes. The results of the others are still current. */
-  #restoreResults(changed: ReadonlySet<string>, renames: Renames): PreviousHealthLookup | undefined {
+  #restoreResults(changed: readonly ServiceConfig[], renames: Renames): PreviousHealthLookup | undefined {
     if (this.#earlier === undefined) return undefined;
     const { probes, services, hasTrialNames } = this.#earlier;
     const own = hasTrialNames ? renames : NO_RENAMES;
-    for (const [before, health] of services) {
-      const name = getNewName(own.services, before) ?? '';
+    for (const earlier of services) {
+      const name = getNewName(own.services, earlier.service.name) ?? '';
       const current = this.policies.getHealth(name);
-      if (changed.has(name) || (current?.quorum !== health.quorum && current?.failOpen.open === null))
-        this.policies.restoreHealth(name, renameRealservers(health, own.realservers));
+      if (
+        indexServices(changed).has(name) ||
+        (earlier.health.quorum === 'up' && current?.quorum === 'down' && current.failOpen.open === null)
+      )
+        this.policies.restoreHealth(name, earlier);
     }
-    return changed.size === 0 ? undefined : snapshotHealth(probes, this.#options.clock.now(), own);
+    const before = services.map(({ service }) => service);
+    return changed.length === 0
+      ? undefined
+      : snapshotHealth(probes, this.#options.clock.now(), pairServices(before, changed, own));
   }
 
   /** Whether an ordinary check of a realserver is down in a service, and whether it lacks the role. */
@@ -163,8 +184,24 @@ export class HealthChecks {
         };
       },
       policy: (service) => this.policies.getPolicy(service, nowMs),
+      defersReset: (service, destination) => this.resets.defers(service, destination, nowMs),
       overrides: overrides(),
       wallMs: clock.wall(),
     };
   }
+}
+
+/** Returns each service that is in both lists, as it was and as it is. */
+function pairServices(before: readonly ServiceConfig[], after: readonly ServiceConfig[], renames: Renames) {
+  return (after.length === 0 ? [] : before).flatMap((service) => {
+    const next = indexServices(after).get(getNewName(renames.services, service.name) ?? '');
+    return next === undefined ? [] : [[service, next] as const];
+  });
+}
+
+type Result = ReturnType<PreviousHealthLookup>;
+
+/** The results from before a trial count again, unless the realserver has recovered meanwhile. */
+function chooseResult(earlier: Result, current: Result): Result {
+  return earlier === undefined || (earlier.verdict !== 'up' && current?.verdict === 'up') ? current : earlier;
 }

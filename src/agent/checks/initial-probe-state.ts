@@ -5,50 +5,53 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
+import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
-import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
+import type { ServiceEntry } from '../wire/ipvs.ts';
+import { findSuccessors } from './health/carry-over.ts';
+import { type ProbePlan, type ProbeSpec, SORRY_SERVER_NAME, splitRoleProbes } from './health/probes-from-config.ts';
+import { KernelWeights } from './kernel-weights.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 
 /**
  * Returns a realserver's health status from before the checks were reconfigured, or undefined if it was not checked.
+ * `hasRole` is absent if it had no role check.
  */
 export type PreviousHealthLookup = (
   service: string,
   realserver: string,
-) => (Omit<InitialProbeState, 'weight'> & { readonly lacksRole?: boolean }) | undefined;
+) => (Omit<InitialProbeState, 'weight'> & { readonly hasRole?: boolean }) | undefined;
 
 /**
- * Returns a function that looks up a realserver's health status under the current check configuration. Use that
- * function before the prober receives a new configuration. Pass it the new service and realserver names, as given by
- * `renames`.
+ * Returns the results of a prober under the labels of the next configuration. Call it before the prober gets that one.
+ * @param services - each service whose results are needed, as it was and as it will be
  */
 export function snapshotHealth(
   prober: Pick<Prober, 'plan' | 'getCombinedHealth'>,
   nowMs: number,
-  renames = NO_RENAMES,
+  services: readonly (readonly [before: ServiceConfig, after: ServiceConfig])[],
 ): PreviousHealthLookup {
-  const probesByRealserver = new Map(
-    prober.plan.destinations.flatMap((destination) => {
-      const service = getNewName(renames.services, destination.service);
-      const realserver = getNewName(renames.realservers, destination.realserver);
-      if (service === null || realserver === null) return [];
-      return [
-        [toRealserverKey(service, formatDestinationLabel({ ...destination, realserver })), destination.probes] as const,
-      ];
-    }),
+  const next = new Map(
+    services.map(([before, after]) => [before.name, { after, successors: findSuccessors(before, after) }]),
   );
-  return (service, realserver) => {
-    const probes = probesByRealserver.get(toRealserverKey(service, realserver));
-    if (probes === undefined) return undefined;
-    const { ordinary, roles } = splitRoleProbes(prober.plan, probes);
+  const found = new Map<string, ReturnType<PreviousHealthLookup>>();
+  for (const destination of prober.plan.destinations) {
+    const own = next.get(destination.service);
+    const successor = own?.successors.get(formatDestinationLabel(destination));
+    if (own === undefined || successor === undefined) continue;
+    const { ordinary, roles } = splitRoleProbes(prober.plan, destination.probes);
     const { verdict, sinceMs } = prober.getCombinedHealth(ordinary);
-    const lacksRole = prober.getCombinedHealth(roles).verdict !== 'up';
-    return { verdict, forMs: ordinary.length === 0 ? 0 : nowMs - sinceMs, ...(lacksRole && { lacksRole }) };
-  };
+    const hasRole = prober.getCombinedHealth(roles).verdict === 'up' && !successor.hasNewPort;
+    const forMs = ordinary.length === 0 ? 0 : nowMs - sinceMs;
+    found.set(toRealserverKey(own.after.name, successor.label), {
+      verdict,
+      forMs,
+      ...(roles.length > 0 && { hasRole }),
+    });
+  }
+  return (service, realserver) => found.get(toRealserverKey(service, realserver));
 }
 
 /**
@@ -86,8 +89,9 @@ export function buildInitialStates(
     const inferred = inferFromWeight(weight, getMissingMs(service), mayBeHealthy);
     const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
-    // Only a realserver that served is presumed to have the role. For the others, the first result decides.
-    const keys = initial.verdict === 'up' && !previous?.lacksRole ? probes : ordinary;
+    // Only a realserver that had the role, or that served, is presumed to have it. For the others, the first result decides.
+    const hasRole = previous?.hasRole ?? (typeof weight === 'number' && weight > 0);
+    const keys = initial.verdict === 'up' && hasRole ? probes : ordinary;
     for (const key of keys) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
   }
   const startingUp = new Set(config.services.filter(({ start }) => start === 'up').map(({ name }) => name));
@@ -147,37 +151,19 @@ function mergeInitialStates(left: InitialProbeState | undefined, right: InitialP
  * Returns the highest weight that each realserver has in the kernel, across all addresses and ports of its service. The
  * result is keyed by service and realserver, and covers only services that exist in the kernel.
  */
-function getKernelWeights(config: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, number | 'missing'> {
-  const entries = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry]));
-  const highestWeights = new Map<string, number | 'missing'>();
-  const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
-  const names = new Map(
-    config.services.map((service) => [
-      service.name,
-      service.realservers.map((own) => getDestinationLabel(service, own)),
-    ]),
-  );
-  for (const { name, service, destinations } of buildDesiredTable(config, {
-    getHealth,
-    overrides: [],
-    wallMs: 0,
-  })) {
-    const entry = entries.get(serviceKey(service.id));
-    if (entry === undefined) continue;
-    const weights = getDestinationWeights(entry);
-    for (const [index, destination] of destinations.entries()) {
-      const key = toRealserverKey(name, names.get(name)?.[index] ?? '');
-      const before = highestWeights.get(key);
-      const weight = weights.get(destinationKey(destination)) ?? 'missing';
-      if (before === undefined || before === 'missing') highestWeights.set(key, weight);
-      else if (weight !== 'missing') highestWeights.set(key, Math.max(before, weight));
+function getKernelWeights({ services }: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, KernelWeight> {
+  const table = new KernelWeights(kernel);
+  const highest = new Map<string, KernelWeight>();
+  for (const service of services) {
+    if (table.ofSorryServer(service).some(Boolean)) highest.set(toRealserverKey(service.name, SORRY_SERVER_NAME), 1);
+    for (const destination of service.realservers) {
+      const all = table.ofRealserver(service, destination);
+      const present = all.filter((weight) => weight !== null);
+      const key = toRealserverKey(service.name, getDestinationLabel(service, destination));
+      if (all.length > 0) highest.set(key, present.length === 0 ? 'missing' : Math.max(...present));
     }
   }
-  return highestWeights;
-}
-
-function getDestinationWeights(entry: ServiceEntry): ReadonlyMap<string, number> {
-  return new Map(entry.destinations.map(({ destination }) => [destinationKey(destination), destination.weight]));
+  return highest;
 }
 
 function toRealserverKey(service: string, realserver: string): string {

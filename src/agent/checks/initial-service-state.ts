@@ -3,14 +3,12 @@
  * weights, and an active sorry server means that the quorum was lost. Does no I/O.
  */
 import { getWeightScale } from '../../model/config/scheduler-traits.ts';
-
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
-import { buildDesiredTable, DEFAULT_POLICY, type DesiredService } from '../ipvs/table/desired-table.ts';
 import { estimateServedMs } from '../ipvs/table/slow-start.ts';
-import { destinationKey, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
+import { isSorryAmbiguous, type KernelWeights } from './kernel-weights.ts';
 
 /**
  * Infers the initial health state of a service from the weights in the kernel's IPVS table.
@@ -35,9 +33,8 @@ export function inferServiceHealth(
   );
   const isSorryActive =
     service.sorry !== null &&
-    // The table does not show whether a host with both roles serves as a realserver or as the sorry server.
-    (notifiedQuorum === 'down' || !sharesEntryWithSorry(service)) &&
-    buildFullTable(service, true).some((candidate) => (getKernelWeight(candidate, 0, weights) ?? 0) > 0);
+    (notifiedQuorum === 'down' || !isSorryAmbiguous(service)) &&
+    weights.ofSorryServer(service).some(Boolean);
   const quorum = isSorryActive ? 'down' : notifiedQuorum;
   const serving = new Set(servingSince.map(([name]) => name));
   const standbysServe = service.realservers.some(
@@ -56,15 +53,6 @@ export function inferServiceHealth(
 function createEstimator(service: ServiceConfig): (current: number, full: number) => number {
   const scale = getWeightScale(service);
   return (current, full) => estimateServedMs(Math.round(current * scale), full * scale, service.slowStartMs);
-}
-
-function sharesEntryWithSorry(service: ServiceConfig): boolean {
-  const listKeys = (isSorryActive: boolean): string[] =>
-    (buildFullTable(service, isSorryActive)[0]?.destinations ?? [])
-      .filter(({ weight }) => weight > 0)
-      .map(destinationKey);
-  const [sorry = ''] = listKeys(true);
-  return listKeys(false).includes(sorry);
 }
 
 /**
@@ -114,10 +102,9 @@ interface ServingRealserver {
 }
 
 function findServingRealservers(service: ServiceConfig, weights: KernelWeights): ServingRealserver[] {
-  const table = buildFullTable(service, false);
-  return service.realservers.flatMap((destination, index) => {
+  return service.realservers.flatMap((destination) => {
     const { weight, checks } = destination;
-    const lowestWeight = Math.min(...table.flatMap((desired) => getKernelWeight(desired, index, weights) ?? []));
+    const lowestWeight = Math.min(...weights.ofRealserver(service, destination).filter((own) => own !== null));
     if (!Number.isFinite(lowestWeight) || lowestWeight === 0) return [];
     return [
       {
@@ -128,36 +115,4 @@ function findServingRealservers(service: ServiceConfig, weights: KernelWeights):
       },
     ];
   });
-}
-
-function getKernelWeight(
-  { service: { id }, destinations }: DesiredService,
-  index: number,
-  weights: KernelWeights,
-): number | undefined {
-  const destination = destinations[index];
-  return destination && weights.get(`${serviceKey(id)} ${destinationKey(destination)}`);
-}
-
-/**
- * Builds the IPVS entries that a service would have with all its realservers, in configuration order. If
- * `isSorryActive` is true, the sorry server comes first.
- */
-function buildFullTable(service: ServiceConfig, isSorryActive: boolean): DesiredService[] {
-  const policy = { ...DEFAULT_POLICY, isSorryActive };
-  const getHealth = () => ({ verdict: 'up', forMs: 0 }) as const;
-  return buildDesiredTable({ services: [service] }, { getHealth, policy: () => policy, overrides: [], wallMs: 0 });
-}
-
-/** The weights in the kernel's IPVS table, keyed by service and destination. */
-type KernelWeights = ReadonlyMap<string, number>;
-
-export function indexKernelWeights(kernel: readonly ServiceEntry[]): KernelWeights {
-  return new Map(
-    kernel.flatMap(({ service: { id }, destinations }) =>
-      destinations.map(
-        ({ destination }) => [`${serviceKey(id)} ${destinationKey(destination)}`, destination.weight] as const,
-      ),
-    ),
-  );
 }

@@ -121,6 +121,9 @@ export class RealserverStateCache {
     const { weight: checkWeight } = prober.getCombinedHealth(all);
     const down = verdict === 'down' ? probes.filter((key) => prober.getState(key)?.verdict === 'down') : [];
     const error = down.map((key) => prober.getState(key)?.lastError ?? null).find((text) => text !== null) ?? null;
+    const denial = roles
+      .map((key) => prober.getState(key))
+      .find((state) => state?.verdict === 'down' && state.lastError !== null);
     const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
     const override = this.#findOverride(service, name);
     const isPresumed = verdict === 'down' && error === null;
@@ -129,6 +132,7 @@ export class RealserverStateCache {
       name: label,
       verdict,
       ...(roles.length > 0 && { role: prober.getCombinedHealth(roles).verdict }),
+      ...(denial?.lastError && { roleError: denial.lastError }),
       ...(destination.standby && { isStandby: true }),
       ...(doubt && { doubt }),
       sinceMs,

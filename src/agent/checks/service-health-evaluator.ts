@@ -9,11 +9,11 @@ import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import { buildPolicyState } from '../api/service-policy-report.ts';
-import type { ServicePolicy } from '../ipvs/table/desired-table.ts';
+import type { ServicePolicy } from '../ipvs/table/table-inputs.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
+import { carryHealth, type HealthOfService } from './health/carry-over.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
-import { renameRealservers } from './health/renamed-health.ts';
 import { listServiceChanges, type ServiceChange, summarizeServiceChanges } from './health/service-events.ts';
 import {
   createServiceHealth,
@@ -24,12 +24,8 @@ import {
   updateServiceHealth,
 } from './health/service-health.ts';
 import { INACTIVE_RATING, rateService, type ServiceRating } from './health/service-rating.ts';
-import {
-  findCheckControlledWeights,
-  indexKernelWeights,
-  inferServiceHealth,
-  resumeSlowStarts,
-} from './initial-service-state.ts';
+import { findCheckControlledWeights, inferServiceHealth, resumeSlowStarts } from './initial-service-state.ts';
+import { KernelWeights } from './kernel-weights.ts';
 import {
   type MemberSnapshot,
   RealserverStateCache,
@@ -82,30 +78,18 @@ export class ServicePolicies {
    * of a new service is derived from the IPVS table.
    */
   configure(config: Config | null, kernel: readonly ServiceEntry[], renames = NO_RENAMES): void {
-    const hasRenames = renames.services.size + renames.realservers.size > 0;
-    const before = new Map(
-      [...this.#services].map(([name, { health }]) => [
-        getNewName(renames.services, name),
-        hasRenames ? renameRealservers(health, renames.realservers) : health,
-      ]),
-    );
-    const nowMs = this.#options.clock.now();
-    let indexedWeights: ReturnType<typeof indexKernelWeights> | undefined;
-    const getWeights = () => {
-      indexedWeights ??= indexKernelWeights(kernel);
-      return indexedWeights;
-    };
+    const before = new Map([...this.#services].map(([name, record]) => [getNewName(renames.services, name), record]));
+    const [nowMs, weights] = [this.#options.clock.now(), new KernelWeights(kernel)];
     this.#services = new Map(
       (config?.services ?? []).map((service) => {
-        const record = this.#services.get(service.name);
-        if (record?.service === service && !hasRenames) return [service.name, record];
-        const previousHealth = before.get(service.name);
+        const record = before.get(service.name);
+        if (record?.service === service) return [service.name, record];
+        const previousHealth = record && carryHealth(record, service);
         const notifiedQuorum = this.#options.getNotifiedQuorum(service.name);
         const health =
-          previousHealth ??
-          createServiceHealth(nowMs, inferServiceHealth(service, getWeights(), nowMs, notifiedQuorum));
+          previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum));
         const adopted = {
-          weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, getWeights()),
+          weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, weights),
           untilMs: nowMs + service.slowStartMs,
         };
         const [rules, suspicions] = [buildRules(service), record?.suspicions ?? 0];
@@ -114,8 +98,8 @@ export class ServicePolicies {
     );
   }
 
-  copyHealth(): ReadonlyMap<string, ServiceHealth> {
-    return new Map([...this.#services].map(([name, { health }]) => [name, health]));
+  copyHealth(): HealthOfService[] {
+    return [...this.#services.values()].map(({ service, health }) => ({ service, health }));
   }
 
   listWithStandbys(): ReadonlyMap<string, ServiceHealth> {
@@ -124,9 +108,12 @@ export class ServicePolicies {
   }
 
   /** Continues from an earlier state, so that neither the hysteresis of the quorum nor a slow start applies. */
-  restoreHealth(name: string, health: ServiceHealth): void {
+  restoreHealth(name: string, earlier: HealthOfService): void {
     const record = this.#services.get(name);
-    if (record !== undefined) Object.assign(record, { restored: health, snapshot: null });
+    if (record === undefined) return;
+    const health = carryHealth(earlier, record.service);
+    const servingSince = new Map([...record.health.servingSince, ...health.servingSince]);
+    Object.assign(record, { restored: { ...health, servingSince }, snapshot: null });
   }
 
   evaluate(): void {
@@ -188,7 +175,7 @@ export class ServicePolicies {
       isFailOpen: (realserver) => health !== undefined && isKeptByFailOpen(health, realserver),
       servedMs: (realserver) => nowMs - (health?.servingSince.get(realserver) ?? nowMs),
       isSorryActive: health?.isSorryActive ?? false,
-      isWaiting: (realserver) => health?.waiting.has(realserver) ?? false,
+      isWaiting: (realserver) => health?.servingSince.has(realserver) === false,
       isSuspect: (realserver) => health?.suspects.has(realserver) ?? false,
       hasFailedBack: health?.standbys === null && health.servingQuorum === 'up',
     };

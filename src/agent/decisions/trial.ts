@@ -7,9 +7,11 @@ import { findPreviousService } from '../../model/config/find-service.ts';
 import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
+import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { UndoCause } from '../config/active-config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { isInContact } from '../peer-sync/peer-state.ts';
+import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
 
 /** A change can put an instance into FAULT for a moment, for example while it gets another interface. */
@@ -29,15 +31,20 @@ export interface TrialWatch {
   readonly followed: ReadonlySet<string>;
 }
 
-/** @param announced - the first VIP of each announcement for which this director has a lease */
-export function watchTrial(view: AgentView, announced: readonly string[], before?: TrialWatch): TrialWatch {
+export interface Announcements {
+  /** The first VIP of each announcement for which this director has a lease. */
+  readonly announced: readonly string[];
+  readonly trackers: readonly TrackerReport[];
+}
+
+export function watchTrial(view: AgentView, { announced, trackers }: Announcements, before?: TrialWatch): TrialWatch {
   const { instances } = view.vrrp;
   const own = new Set([...announced, ...instances.filter(({ state }) => state === 'MASTER').flatMap(listRouterIds)]);
   const heard = instances.filter(({ state, master }) => state === 'BACKUP' && master !== null).flatMap(listRouterIds);
   const working = instances.filter(({ state }) => state === 'MASTER' || state === 'BACKUP').flatMap(listRouterIds);
   return {
     healthy: before?.healthy ?? new Set(listServices(view, 'confirmed', 'unconfirmed')),
-    faults: before?.faults ?? listFaults(view),
+    faults: before?.faults ?? listFaults(view, trackers),
     working: new Set([...(before?.working ?? []), ...working]),
     followed: new Set([
       ...(before?.followed ?? []),
@@ -49,7 +56,7 @@ export function watchTrial(view: AgentView, announced: readonly string[], before
 /** Returns why the director must return to the confirmed configuration now, if it must. */
 export function findUndoCause(
   view: AgentView,
-  announced: readonly string[],
+  { announced, trackers }: Announcements,
   confirmed: StoredConfig,
   watch: TrialWatch,
 ): UndoCause | undefined {
@@ -64,7 +71,7 @@ export function findUndoCause(
       ?.name ?? announced.find((vip) => watch.followed.has(vip) && !peerVips.has(vip));
   if (taken === undefined) return undefined;
   // After a repair, the confirmed configuration would serve the clients worse.
-  const faults = new Set(listFaults(view));
+  const faults = new Set(listFaults(view, trackers));
   if (watch.faults.some((fault) => !faults.has(fault))) return undefined;
   return { cause: 'takeover', reason: `this director had to take over ${taken} before lvsctl had verified the change` };
 }
@@ -74,17 +81,23 @@ const getOwnConfig = memoize(({ config, self }: StoredConfig) => selectDirectorC
 function findBrokenService(
   { stored, checks }: AgentView,
   confirmed: StoredConfig,
-  { healthy }: TrialWatch,
+  { healthy, faults }: TrialWatch,
 ): UndoCause | undefined {
   for (const service of stored?.config.services ?? []) {
-    const { quorum, failure } = checks.getRating(service.name);
-    if (quorum !== 'lost' || failure === null) continue;
+    const harm = describeHarm(checks.getRating(service.name), faults.includes(`standbys ${service.name}`));
+    if (harm === undefined) continue;
     const previous = findPreviousService(getOwnConfig(confirmed), service);
     if (previous === undefined || !(healthy.has(previous.name) || healthy.has(service.name))) continue;
     if (previous !== service && toCanonicalJson(previous) !== toCanonicalJson(service))
-      return { cause: 'worse', reason: `service ${service.name} lost its quorum (${failure})` };
+      return { cause: 'worse', reason: `service ${service.name} ${harm}` };
   }
   return undefined;
+}
+
+function describeHarm({ quorum, failure, needsStandbys }: ServiceRating, hadStandbys: boolean): string | undefined {
+  if (failure === null) return undefined;
+  if (quorum === 'lost') return `lost its quorum (${failure})`;
+  return needsStandbys && !hadStandbys ? `needs its standbys (${failure})` : undefined;
 }
 
 /** Finds an instance that worked before, and that neither this director nor a peer can serve now. */
@@ -109,8 +122,12 @@ function listServices({ stored, checks }: AgentView, ...quorums: string[]): stri
   );
 }
 
-function listFaults(view: AgentView): string[] {
+function listFaults(view: AgentView, announcedTrackers: readonly TrackerReport[]): string[] {
+  const services = view.stored?.config.services ?? [];
+  const trackers = [...view.vrrp.instances.flatMap((own) => own.trackers ?? []), ...announcedTrackers];
   return [
+    ...services.flatMap(({ name }) => (view.checks.getRating(name).needsStandbys ? `standbys ${name}` : [])),
+    ...trackers.flatMap(({ kind, name, isDown }) => (isDown ? `${kind} tracker ${name}` : [])),
     ...listServices(view, 'lost').map((name) => `service ${name}`),
     ...view.vrrp.instances.flatMap(({ name, state }) => (state === 'FAULT' ? `instance ${name}` : [])),
     ...(view.table.errorsSinceMs === null ? [] : ['table']),

@@ -133,11 +133,11 @@ export class TrackedScripts {
 
 /**
  * Returns the initial state of a tracked script. The state of a previous script with the same name is reused if the
- * command and its rights are unchanged.
+ * command and its rights are unchanged. A result must confirm it, because the new timeout may be too short.
  */
 function getInitialStatus(script: TrackScriptConfig, before: WatchedScript | undefined): ScriptTrackerState {
   if (before === undefined) return { state: script.start, contraryResults: 0, isSettled: false };
   const identify = (config: TrackScriptConfig): string => JSON.stringify([config.run, pickRunAs(config)]);
   const isSame = identify(before.script) === identify(script);
-  return isSame ? { ...before.status, contraryResults: 0 } : { state: 'unknown', contraryResults: 0, isSettled: false };
+  return { state: isSame ? before.status.state : 'unknown', contraryResults: 0, isSettled: false };
 }

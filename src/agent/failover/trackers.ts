@@ -16,7 +16,7 @@ import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { TrackerKind } from '../vrrp/protocol/supervisor-messages.ts';
+import type { TrackerKind, TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
 import { TrackedProcesses, type TrackedProcessesOptions } from './tracked-processes.ts';
 import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
@@ -72,7 +72,7 @@ export class Trackers {
    * Returns why a tracked script last failed, why a tracked file cannot be checked, or why a process tracker is down.
    * Returns null if there is no problem.
    */
-  getProblem(kind: TrackerKind, name: string): string | null {
+  #getProblem(kind: TrackerKind, name: string): string | null {
     if (kind === 'script') return this.#scripts.problems()[name] ?? null;
     if (kind === 'process') return this.#processes.getProblem(name);
     return kind === 'file' ? (this.#files.problems()[name] ?? null) : null;
@@ -83,7 +83,7 @@ export class Trackers {
     const describe = (kind: 'script' | 'process', name: string, reverse = false): TrackerState => {
       const state = (kind === 'script' ? this.#scripts : this.#processes).states()[name] ?? 'unknown';
       const isDown = state !== 'unknown' && (state === 'down') !== reverse;
-      return { kind, name, weight: 0, onFail: 'hand_over', state, isDown, error: this.getProblem(kind, name) };
+      return { kind, name, weight: 0, onFail: 'hand_over', state, isDown, error: this.#getProblem(kind, name) };
     };
     return [
       ...scripts.map((name) =>
@@ -93,14 +93,30 @@ export class Trackers {
     ];
   }
 
+  listAllAnnounced(stored: StoredConfig | null): TrackerState[] {
+    return stored === null
+      ? []
+      : listAnnouncementsOf(stored.config, stored.self).flatMap((own) => this.listAnnounced(own));
+  }
+
+  /**
+   * Completes a report of the VRRP process. That process keeps the last state of a script until the next result, so that
+   * no role moves. The state may be that of another command, so it is not reported as a success of this one.
+   */
+  describe(tracker: TrackerReport): TrackerState {
+    const { kind, name, state, isDown } = tracker;
+    const isStale = kind === 'script' && !isDown && (this.#scripts.states()[name] ?? state) !== state;
+    return { ...tracker, ...(isStale && { state: 'unknown' }), error: this.#getProblem(kind, name) };
+  }
+
   /** Lists the trackers whose failure need not change a VRRP state. Returns undefined until the VRRP process reports. */
   listAlerting({ stored, vrrp }: AgentView): TrackerState[] | undefined {
     if (stored === null || vrrp.reported === null) return undefined;
     const alerting = new Set(stored.config.instances.flatMap(({ name, alert }) => (alert ? name : [])));
     const reports = vrrp.instances.flatMap(({ name, trackers = [] }) => (alerting.has(name) ? trackers : []));
     return [
-      ...reports.flatMap((own) => (own.onFail ? { ...own, error: this.getProblem(own.kind, own.name) } : [])),
-      ...listAnnouncementsOf(stored.config, stored.self).flatMap((own) => this.listAnnounced(own)),
+      ...reports.flatMap((own) => (own.onFail ? { ...own, error: this.#getProblem(own.kind, own.name) } : [])),
+      ...this.listAllAnnounced(stored),
     ];
   }
 

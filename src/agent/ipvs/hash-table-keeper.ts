@@ -1,5 +1,6 @@
 /**
- * Keeps the mh tables of announced VIPs canonical (see table/hash-table-plan.ts). The kernel does not show the hash
+ * Keeps the tables of the hashing schedulers independent of a director's history (see table/hash-table-plan.ts). All
+ * of them keep their order, and the mh tables of announced VIPs also their weights. The kernel does not show the hash
  * weight of a destination that has weight 0, so these are recorded in a file that lasts until the next boot.
  */
 
@@ -10,7 +11,13 @@ import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 import type { DesiredService } from './table/desired-table.ts';
-import { compareDestinations, describeHashTable, type HashWeights, planHashRepairs } from './table/hash-table-plan.ts';
+import {
+  compareDestinations,
+  describeHashTable,
+  type HashWeights,
+  planHashRepairs,
+  planOrderRepair,
+} from './table/hash-table-plan.ts';
 
 export interface HashTableKeeperOptions extends Runtime {
   readonly ipvs: Ipvs;
@@ -80,18 +87,22 @@ export class HashTableKeeper {
       const service = serviceKey(entry.service.id);
       return planHashRepairs(entry, wanted, this.#known.get(service) ?? NO_WEIGHTS).map((one) => ({ ...one, service }));
     });
+    const reordered = listOrderRepairs(desired, entries);
     const errors: string[] = [];
     const applyAll = async (): Promise<void> => {
+      if (reordered.length > 0)
+        errors.push(...(await this.#options.ipvs.apply(reordered)).flatMap((error) => error?.message ?? []));
       for (const { service, key, changes, hashWeight } of repairs) {
         const failures = (await this.#options.ipvs.apply(changes)).flatMap((error) => error?.message ?? []);
         errors.push(...failures);
         if (failures.length === 0) this.#record(service, key, hashWeight);
       }
     };
-    if (repairs.length > 0) await this.#options.keepingConnections(applyAll);
-    this.#logOrder(repairs.filter(({ changes }) => changes[0]?.op === 'delete-destination'));
+    const hasWork = repairs.length + reordered.length > 0;
+    if (hasWork) await this.#options.keepingConnections(applyAll);
+    this.#logOrder([...reordered, ...repairs.flatMap(({ changes }) => changes)]);
     this.#save();
-    return repairs.length > 0 ? errors : null;
+    return hasWork ? errors : null;
   }
 
   /** Returns a function that gives a hash of the mh tables of the named services. */
@@ -110,10 +121,11 @@ export class HashTableKeeper {
     };
   }
 
-  #logOrder(moved: readonly { readonly service: string }[]): void {
-    const [first, ...others] = new Set(moved.map(({ service }) => service));
+  #logOrder(changes: readonly IpvsChange[]): void {
+    const moved = changes.flatMap((change) => (change.op === 'delete-destination' ? serviceKey(change.id) : []));
+    const [first, ...others] = new Set(moved);
     if (first === undefined) return;
-    const message = `IPVS: added ${moved.length} destinations of ${first}${others.length > 0 ? ` and ${others.length} more services` : ''} again, so that all directors have the same mh table`;
+    const message = `IPVS: added ${moved.length} destinations of ${first}${others.length > 0 ? ` and ${others.length} more services` : ''} again, so that all directors have the same hash table`;
     this.#options.journal.log('info', 'ipvs.table_updated', message, { changes: moved.length });
   }
 
@@ -133,6 +145,22 @@ export class HashTableKeeper {
     if (text !== this.#savedText) this.#file.write(saved);
     this.#savedText = text;
   }
+}
+
+/** The order that each list of destinations is known to have. An unchanged service keeps its list. */
+const knownOrders = new WeakMap<ServiceEntry['destinations'], readonly string[]>();
+
+function listOrderRepairs(desired: readonly DesiredService[], entries: readonly ServiceEntry[]): IpvsChange[] {
+  const orders = new Map(
+    desired.flatMap(({ service, hashOrder }) => (hashOrder ? [[serviceKey(service.id), hashOrder]] : [])),
+  );
+  return (orders.size === 0 ? [] : entries).flatMap((entry) => {
+    const order = orders.get(serviceKey(entry.service.id));
+    if (order === undefined || knownOrders.get(entry.destinations) === order) return [];
+    const changes = planOrderRepair(entry, order);
+    if (changes.length === 0) knownOrders.set(entry.destinations, order);
+    return changes;
+  });
 }
 
 function listHashedServices(desired: readonly DesiredService[], entries: readonly ServiceEntry[]): HashedService[] {

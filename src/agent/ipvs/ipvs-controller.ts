@@ -19,6 +19,7 @@ import { DesiredTableCache } from './table/desired-table-cache.ts';
 import { isReservedMark } from './table/failover-connection-relay.ts';
 import type { FwmarkRule } from './table/fwmark-rules.ts';
 import type { InstanceRole } from './table/inactive-master-only-services.ts';
+import { RampPacer } from './table/ramp-pacer.ts';
 import {
   PATH_VERIFICATION_CAUSE,
   SUSPECT_CAUSE,
@@ -57,6 +58,7 @@ export class IpvsController {
   readonly #loop: ReconcileLoop;
   readonly #masterOnly = new MasterOnlyServices(() => this.#table.view.entries);
   readonly #desiredCache = new DesiredTableCache();
+  readonly #pacer = new RampPacer();
   #stored: StoredConfig | null = null;
   #desiredServices: readonly DesiredService[] = [];
   /** True while a VRRP role change is queued and not yet applied. */
@@ -324,6 +326,7 @@ export class IpvsController {
   async #reconcile(reason: string | null): Promise<void> {
     if (!(await this.#adoptKernelTable())) return;
     this.#desiredServices = this.#buildDesired();
-    await this.#table.reconcile(this.#desiredServices, reason);
+    const paced = this.#pacer.pace(this.#desiredServices, this.#table.view.entries, this.#options.clock.now());
+    await this.#table.reconcile(paced, reason);
   }
 }

@@ -15,7 +15,7 @@ import { removeWeightScales, type TableOwnership } from './table/managed-service
 import { hasEntriesAtZeroWeight } from './table/reused-source-ports.ts';
 import { leavesStaleUdpFlows } from './table/stale-udp-flows.ts';
 import { planTableChanges } from './table/table-diff.ts';
-import { getServiceId } from './table/table-lookup.ts';
+import { getServiceId, TableLookup } from './table/table-lookup.ts';
 import { MAX_LOGGED_CHANGES, TableChangeLog } from './table-change-log.ts';
 
 export interface TableView {
@@ -223,7 +223,7 @@ export class TableReconciler {
         null,
       );
     else if (reason !== PATH_VERIFICATION_CAUSE || !own.map(getServiceId).every(isInternal))
-      this.#log.logOwnChanges(own, reason);
+      this.#log.logOwnChanges(reason === null ? omitRampSteps(own, entries) : own, reason);
     return [...errors, ...(await this.#finish(await ipvs.read(), desired, leaving))];
   }
 
@@ -301,4 +301,15 @@ export class TableReconciler {
     if (errors.length === 0 && known.size > 0)
       journal.log('notice', 'ipvs.table_recovered', 'the IPVS table matches the configuration again');
   }
+}
+
+/** A slow start changes a weight twice a second, for minutes, which would push the other events out of the log. */
+function omitRampSteps(changes: readonly IpvsChange[], before: readonly ServiceEntry[]): IpvsChange[] {
+  const table = new TableLookup(before);
+  return changes.filter(
+    (change) =>
+      change.op !== 'set-destination' ||
+      change.destination.weight === 0 ||
+      !table.findDestination(change.id, change.destination)?.weight,
+  );
 }

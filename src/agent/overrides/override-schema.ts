@@ -30,6 +30,11 @@ export interface StoredNames {
    * file uses.
    */
   readonly pending?: OverrideSet | undefined;
+  /**
+   * The overrides that the last configuration change removed, because their names now belong to other realservers or
+   * services. They are restored if a configuration with one of these hashes returns.
+   */
+  readonly displaced?: { readonly hashes: readonly string[]; readonly overrides: readonly Override[] } | undefined;
 }
 
 const endpointsByName = dictionary(z.array(z.string()));
@@ -37,4 +42,5 @@ const endpointsByName = dictionary(z.array(z.string()));
 export const namesSchema: z.ZodMiniType<StoredNames> = z.object({
   history: z.array(z.object({ hashes: z.array(z.string()), realservers: endpointsByName, services: endpointsByName })),
   pending: z.optional(z.object({ overrides: overridesSchema, removals: removalsSchema })),
+  displaced: z.optional(z.object({ hashes: z.array(z.string()), overrides: overridesSchema })),
 });

@@ -55,11 +55,6 @@ export class OverrideStore {
   #names: StoredNames;
   /** The renames between the current names and those of other configurations, computed when first needed. */
   readonly #renames = new Map<Naming, { readonly outgoing: Renames; readonly incoming: Renames }>();
-  /**
-   * The overrides that the last configuration change removed, because their names now belong to other realservers or
-   * services. They are restored if that change is rolled back.
-   */
-  #displaced: { readonly hashes: readonly string[]; readonly overrides: readonly Override[] } | null = null;
   #named: NamedServices | null = null;
 
   constructor(options: OverrideStoreOptions) {
@@ -121,9 +116,9 @@ export class OverrideStore {
     const history = addNaming(this.#names.history, hash, table);
     if (history === this.#names.history) return NO_RENAMES;
     const renames = findRenames(previous ?? table, table);
-    const returning = this.#displaced?.hashes.includes(hash) ? this.#displaced.overrides : [];
-    const displaced = this.all.filter((override) => renameEntry(override, renames) === null);
-    this.#displaced = { hashes: previous?.hashes ?? [], overrides: displaced };
+    const returning = this.#names.displaced?.hashes.includes(hash) ? this.#names.displaced.overrides : [];
+    const overrides = this.all.filter((override) => renameEntry(override, renames) === null);
+    const displaced = overrides.length === 0 ? undefined : { hashes: previous?.hashes ?? [], overrides };
     const kept = renameOverrides(this.#overrideSet, renames);
     const renamed =
       returning.length === 0
@@ -131,9 +126,9 @@ export class OverrideStore {
         : mergeOverrides(kept, { overrides: returning, removals: [] }, this.#options.clock.wall());
     this.#logRenames(renames);
     this.#renames.clear();
-    if (renamed === this.#overrideSet) this.#saveNames({ ...this.#names, history });
+    if (renamed === this.#overrideSet) this.#saveNames({ ...this.#names, history, displaced });
     else {
-      this.#names = { ...this.#names, history, pending: renamed };
+      this.#names = { ...this.#names, history, displaced, pending: renamed };
       this.#save(renamed);
     }
     return renames;

@@ -5,12 +5,15 @@ import type { ServiceConfig } from './virtual-service.ts';
 /** These schedulers only distinguish weight 0 from all other weights. */
 export const UNWEIGHTED_SCHEDULERS: readonly SchedulerName[] = ['rr', 'lc', 'dh'];
 
+/** These schedulers choose by a hash, from a table that they build from the list of destinations. */
+export const HASHING_SCHEDULERS: readonly SchedulerName[] = ['sh', 'mh', 'dh'];
+
 /**
  * The schedulers for which only the ratio of the weights matters, each with the fewest steps that a slow start needs.
- * wrr has few, because it sends the difference of two weights to one realserver in a row. twos has few, because it
+ * wlc has many, because its weight follows thousands of closed connections (ramp-pacer.ts). wrr has few, because it sends the difference of two weights to one realserver in a row. twos has few, because it
  * multiplies the weight and the load in 32 bits.
  */
-const RAMP_STEPS: Partial<Record<SchedulerName, number>> = { wlc: 100, sed: 100, nq: 100, wrr: 10, twos: 10 };
+const RAMP_STEPS: Partial<Record<SchedulerName, number>> = { wlc: 1_000, sed: 100, nq: 100, wrr: 10, twos: 10 };
 
 export function canScaleWeights(scheduler: SchedulerName): boolean {
   return scheduler in RAMP_STEPS;

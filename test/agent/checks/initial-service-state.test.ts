@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { createServiceHealth } from '../../../src/agent/checks/health/service-health.ts';
 import { findCheckControlledWeights, resumeSlowStarts } from '../../../src/agent/checks/initial-service-state.ts';
+import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 function serviceWith(check: string) {
@@ -17,9 +18,14 @@ services: { http: { listen: 10.0.0.9:80, mode: dr, slow_start: 30s, checks: [${c
   return loaded.config.services[0]!;
 }
 
-const KERNEL = new Map([
-  ['tcp 10.0.0.9:80 10.0.0.2:80', 20],
-  ['tcp 10.0.0.9:80 10.0.0.3:80', 0],
+const KERNEL = new KernelWeights([
+  {
+    service: { id: { kind: 'address', protocol: 'tcp', address: '10.0.0.9', port: 80 } },
+    destinations: [
+      { destination: { address: '10.0.0.3', port: 80, weight: 0 } },
+      { destination: { address: '10.0.0.2', port: 80, weight: 20 } },
+    ],
+  },
 ]);
 
 it("resumes a slow start from the kernel's weight once the check reports the target weight", () => {

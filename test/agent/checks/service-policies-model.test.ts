@@ -8,10 +8,11 @@ import type { CheckState, HealthStatus } from '../../../src/agent/checks/health/
 import { buildProbePlan, SORRY_SERVER_NAME } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates } from '../../../src/agent/checks/initial-probe-state.ts';
 import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
-import { buildDesiredTable, type TableInputs } from '../../../src/agent/ipvs/table/desired-table.ts';
+import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/ipvs/table/desired-table-cache.ts';
 import { removeWeightScales, type TableOwnership } from '../../../src/agent/ipvs/table/managed-services.ts';
 import { planTableChanges } from '../../../src/agent/ipvs/table/table-diff.ts';
+import type { TableInputs } from '../../../src/agent/ipvs/table/table-inputs.ts';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey, type IpvsChange } from '../../../src/agent/wire/ipvs.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';

@@ -81,8 +81,7 @@ it('keeps unchanged scripts running, stops removed ones and restarts changed one
   expect(runs).toHaveLength(3);
   scripts.configure([script({ intervalMs: 2_000 })]);
   expect(runs[2]!.signal.aborted).toBe(true);
-  expect(runs).toHaveLength(4);
-  expect(scripts.states()).toEqual({ nginx: 'up' });
+  expect([runs.length, scripts.states()]).toEqual([4, { nginx: 'unknown' }]);
   scripts.configure([script({ run: ['/usr/bin/pgrep', 'httpd'], start: 'down' })]);
   expect(runs[3]!.signal.aborted).toBe(true);
   expect(runs).toHaveLength(5);

@@ -94,13 +94,13 @@ async function start(table = buildTable()) {
 describe('a change that the agent makes without an event', () => {
   it.each([
     ['a drain that expires', buildTable({ weight: 0 }), buildTable(), 'table_updated'],
-    ['a step of slow start', buildTable(), buildTable({ weight: 2 }), 'table_updated'],
+    ['a step of slow start', buildTable(), buildTable({ weight: 2 })],
     ['a sorry server that is added', buildTable(), buildTable({}, [21, 22, 23]), 'table_updated'],
     ['a drained realserver that is deleted', buildTable(), buildTable({}, [21]), 'drained_removed'],
-  ])('is not an external change: %s', async (_what, before, after, code) => {
+  ])('is not an external change: %s', async (_what, before, after, ...expected) => {
     const { reconciler, codes } = await start(before);
     await reconciler.reconcile(after, null);
-    expect(codes).toEqual([code]);
+    expect(codes).toEqual(expected);
   });
 
   it('is not an external change if the kernel rejects it again and again', async () => {

@@ -364,7 +364,7 @@ it.each([
   });
   servers[0]!.behaviour = 'fail';
   await runUntil(weights).toBe(`127.0.0.22:${port}=2`);
-  expect(expiryDuringApply).toEqual([expectedExpiry]);
+  expect(expiryDuringApply.at(-1)).toBe(expectedExpiry);
   expect(agent.sysctls.read(expiry)).toBe('0');
 });
 

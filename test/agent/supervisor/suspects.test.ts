@@ -141,7 +141,7 @@ describe('slow start', () => {
 
   it('does not begin because an earlier release has left the table', async () => {
     await upgrade();
-    expect([await readWeights(), await readReported()]).toEqual(['100 200 300', '1 2 3']);
+    expect([await readWeights(), await readReported()]).toEqual(['1000 2000 3000', '1 2 3']);
     expect((await readPolicy()).rising).toEqual([]);
   });
 
@@ -149,10 +149,10 @@ describe('slow start', () => {
     await upgrade();
     await fail(servers[0]);
     servers[0].behaviour = 'serve';
-    await runUntil(readWeights).toBe('1 200 300');
+    await runUntil(readWeights).toBe('1 2000 3000');
     await agent.request('POST', '/v1/weight', { realservers: ['web2'], services: ['http'], weight: 7, owner: 'test' });
     await agent.restart();
-    expect([await readWeights(), await readReported()]).toEqual(['1 700 300', '1 7 3']);
+    expect([await readWeights(), await readReported()]).toEqual(['1 7000 3000', '1 7 3']);
     await runUntil(readPolicy).toMatchObject({ quorum: { alive: 11 }, rising: [{ realserver: 'web1', weight: 1 }] });
     await serve(options, '1 7 3');
   });

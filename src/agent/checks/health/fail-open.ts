@@ -117,6 +117,23 @@ export function updateFailOpen(
   return { up, failedAtMs: hasEnded ? new Map() : failedAtMs, open };
 }
 
+/**
+ * Whether fail-open can still start with a realserver that has failed.
+ * @param hasPassed - whether another realserver has passed its checks since that failure
+ */
+export function mayStartFailOpen(
+  state: FailOpenState,
+  { share, windowMs }: FailOpenRules,
+  { failedAtMs, hasPassed }: { readonly failedAtMs: number; readonly hasPassed: (name: string) => boolean },
+  nowMs: number,
+): boolean {
+  if (share >= 1 || failedAtMs < nowMs - windowMs) return false;
+  const passed = [...state.up].filter(hasPassed).length;
+  const failing =
+    [...state.failedAtMs.values()].filter((atMs) => atMs >= nowMs - windowMs).length + state.up.size - passed;
+  return failing >= 2 && reachesShare(failing, passed, share);
+}
+
 function tryStartFailOpen(
   { share, windowMs }: FailOpenRules,
   up: ReadonlySet<string>,

@@ -43,6 +43,8 @@ export interface ServiceMember {
   readonly verdict: HealthStatus;
   /** The result of the role checks, if it has any. */
   readonly role?: HealthStatus;
+  /** Why a role check is down. Absent until a probe has failed. */
+  readonly roleError?: string;
   readonly isStandby?: true;
   readonly doubt?: Doubt;
   /**
@@ -109,8 +111,12 @@ export function updateServiceHealth(
   nowMs: number,
 ): ServiceHealth {
   const undrained = listEligible(members);
+  // A presumed result keeps a realserver in service or in reserve, but does not bring it in. It may come from another service.
   const isUp = (member: ServiceMember): boolean =>
-    hasRole(member) && (member.verdict === 'up' || (member.verdict === 'unknown' && rules.startsUp));
+    hasRole(member) &&
+    (member.verdict === 'up'
+      ? !member.isPresumedUp || before.servingSince.has(member.name) || before.waiting.has(member.name)
+      : member.verdict === 'unknown' && rules.startsUp);
   const candidates = undrained.filter((member) => hasRole(member) && !member.isDeliberate);
   const opened = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
   const failOpen = opened.open && standbysSuffice(rules, undrained, isUp) ? { ...opened, open: null } : opened;
@@ -182,6 +188,7 @@ function takeTurns(
       members.filter(({ isStandby }) => !isStandby),
       isServing,
     ),
+    wasEmpty: before.servingQuorum === 'down',
     hasStandby: members.some((member) => member.isStandby && isServing(member)),
     interimWeight: sumWeights(members.filter(isInterim), isUp).alive,
   };

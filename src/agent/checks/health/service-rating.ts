@@ -16,7 +16,7 @@ export interface ServiceRating {
   readonly isFailOpen: boolean;
   /** Whether standbys serve because normal realservers fail their checks here. */
   readonly needsStandbys: boolean;
-  /** The name and the error of one undrained realserver that fails a check. */
+  /** The name and the error of one undrained realserver that fails a check, or of a role that nobody has. */
   readonly failure: string | null;
   /** Whether the quorum is lost even with the realservers that fail-open keeps in service. */
   readonly isEmpty: boolean;
@@ -50,17 +50,24 @@ export function rateService(
   const ifLost = hasQuorum([...passing, ...recovering]) ? 'returning' : 'lost';
   const rated = quorum === 'down' ? ifLost : hasQuorum(passing) ? 'confirmed' : 'unconfirmed';
   const isFailOpen = failOpen.open !== null;
-  const failing = undrained.find(({ error }) => error !== null);
   const needsStandbys = standbys?.failBackMs === null && members.some(isFailingNormal);
   return {
     quorum: rated,
-    failure: failing === undefined ? null : `${failing.name}: ${failing.error}`,
+    failure: describeFailure(undrained, members),
     isWell: rated === 'confirmed' && !isFailOpen && !needsStandbys && 2 * up.length >= undrained.length,
     isFailOpen,
     needsStandbys,
     isEmpty: servingQuorum === 'down',
     windowMs: rules.failOpen.windowMs,
   };
+}
+
+function describeFailure(eligible: readonly ServiceMember[], members: readonly ServiceMember[]): string | null {
+  const failing = eligible.find(({ error }) => error !== null);
+  if (failing !== undefined) return `${failing.name}: ${failing.error}`;
+  const normal = members.filter(({ isStandby }) => !isStandby);
+  const denied = normal.some(hasRole) ? undefined : normal.find(({ roleError }) => roleError !== undefined);
+  return denied === undefined ? null : `${denied.name} does not have the role: ${denied.roleError}`;
 }
 
 function isFailingNormal({ isStandby, weight, error, role }: ServiceMember): boolean {

@@ -19,18 +19,20 @@ export interface StandbyInputs {
   readonly normal: HealthyWeight;
   /** Whether any standby can serve. */
   readonly hasStandby: boolean;
+  /** Whether the service was below its quorum. Its clients then cannot wait for the first results of the normal realservers. */
+  readonly wasEmpty: boolean;
   /** The weight of the healthy realservers that would serve until the fail-back. */
   readonly interimWeight: number;
 }
 
 export function updateStandbys(
   before: ServingStandbys | null,
-  { needed, failBackAfterMs, normal, hasStandby, interimWeight }: StandbyInputs,
+  { needed, failBackAfterMs, normal, hasStandby, wasEmpty, interimWeight }: StandbyInputs,
   nowMs: number,
 ): ServingStandbys | null {
   const status = evaluateHealthyWeight(normal, needed);
-  if (status === 'unknown') return before && { ...before, failBackMs: null };
-  if (status === 'down') return hasStandby ? { sinceMs: before?.sinceMs ?? nowMs, failBackMs: null } : null;
+  if (status === 'unknown' && !wasEmpty) return before && { ...before, failBackMs: null };
+  if (status !== 'up') return hasStandby ? { sinceMs: before?.sinceMs ?? nowMs, failBackMs: null } : null;
   if (before === null || interimWeight < needed) return null;
   const failBackMs = before.failBackMs ?? nowMs + failBackAfterMs;
   return nowMs < failBackMs ? { ...before, failBackMs } : null;

@@ -7,27 +7,24 @@ import type { Config } from '../../../model/config/config.ts';
 import { waitsForPersistentClients } from '../../../model/config/drain-policy.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
-import { getWeightScale } from '../../../model/config/scheduler-traits.ts';
+import { resetsConnections } from '../../../model/config/roles-and-standbys.ts';
+import { getWeightScale, HASHING_SCHEDULERS } from '../../../model/config/scheduler-traits.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import {
   createDestination,
+  type DestinationId,
   destinationKey,
   type IpvsDestination,
   type IpvsService,
   type ServiceId,
   type Tunnel,
 } from '../../wire/ipvs.ts';
+import { decideWeight } from './destination-weight.ts';
 import { compareDestinations, type HashWeights } from './hash-table-plan.ts';
-import { computeRampedWeight } from './slow-start.ts';
-import {
-  addSorryServer,
-  buildSorryDestinations,
-  type DestinationLists,
-  keepsSorryServer,
-  quiescesRealservers,
-} from './sorry-server.ts';
-import { findOverride, type Override } from './weight-override.ts';
+import { addSorryServer, buildSorryDestinations, type DestinationLists, keepsSorryServer } from './sorry-server.ts';
+import type { ServicePolicy, TableInputs } from './table-inputs.ts';
+import { findOverride } from './weight-override.ts';
 
 export interface DesiredService {
   /** The name of the service in the topology. */
@@ -52,49 +49,12 @@ export interface DesiredService {
   readonly marksUdp?: true;
   /** Set if all directors must have the same mh table: the weight of each realserver while it serves. */
   readonly hashWeights?: HashWeights;
+  /** Set for the other hashing services: the keys of the realservers, in the order in which they must have been added. */
+  readonly hashOrder?: readonly string[];
+  /** Set if a slow start needs ramp-pacer.ts: the weights after it, except for those that an operator has set. */
+  readonly fullWeights?: ReadonlyMap<string, number>;
   /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
-}
-
-/** The combined check result of one realserver in one service. */
-export interface RealserverHealth {
-  readonly verdict: 'up' | 'down' | 'unknown';
-  /** Time since the status last changed. */
-  readonly forMs: number;
-  /** The weight set by a check (`sets_weight`), or null to use the configured weight. */
-  readonly weight?: number | null;
-  /** Whether a probe has failed. After a restart, a realserver with weight 0 is down without that. */
-  readonly hasFailed?: boolean;
-  /** Whether a role check is not up. */
-  readonly lacksRole?: boolean;
-}
-
-/** Service-wide decisions that affect the weights of the realservers. */
-export interface ServicePolicy {
-  /** Whether fail-open keeps this realserver in service although its checks fail (`fail_open`). */
-  readonly isFailOpen: (realserver: string) => boolean;
-  /** How long the realserver has been receiving connections (for `slow_start`). */
-  readonly servedMs: (realserver: string) => number;
-  /** Whether the sorry server is replacing the realservers. */
-  readonly isSorryActive: boolean;
-  /** Whether the realserver could serve, but waits as a standby or for the fail-back. */
-  readonly isWaiting: (realserver: string) => boolean;
-  readonly isSuspect: (realserver: string) => boolean;
-  /** Whether the service has its quorum without standbys. */
-  readonly hasFailedBack: boolean;
-}
-
-/** Health and policies identify a destination by its label (see destination-label.ts), and overrides by its name. */
-export interface TableInputs {
-  readonly getHealth: (service: string, realserver: string) => RealserverHealth;
-  /**
-   * Returns the service-wide decisions (fail-open, slow start, sorry server) for a service. If this function is
-   * omitted, each realserver's health status takes effect immediately.
-   */
-  readonly policy?: (service: string) => ServicePolicy;
-  readonly overrides: readonly Override[];
-  /** The current time in epoch ms, used to expire overrides. */
-  readonly wallMs: number;
 }
 
 export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: TableInputs): DesiredService[] {
@@ -107,8 +67,13 @@ export function buildDesiredTable(config: Pick<Config, 'services'>, inputs: Tabl
  * Whether the desired state of a service can change through the passing of time alone. That is the case during slow
  * start, and while a delayed removal or reset is pending.
  */
-export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: TableInputs): boolean {
+export function isTimeDependent(service: ServiceConfig, { getHealth, policy, defersReset }: TableInputs): boolean {
   const { slowStartMs, onFail, realservers } = service;
+  if (
+    (resetsConnections(service) || onFail.action === 'remove') &&
+    realservers.some((own) => defersReset?.(service, own))
+  )
+    return true;
   const waitMs = onFail.action === 'quiesce' ? 0 : onFail.afterMs;
   const { servedMs } = policy?.(service.name) ?? DEFAULT_POLICY;
   const labels = realservers.map((destination) => getDestinationLabel(service, destination));
@@ -118,7 +83,7 @@ export function isTimeDependent(service: ServiceConfig, { getHealth, policy }: T
   );
 }
 
-interface KernelService {
+export interface KernelService {
   readonly id: ServiceId;
   /** The realserver port to use in DR and TUN mode. */
   readonly port: number;
@@ -128,7 +93,7 @@ interface KernelService {
  * Returns the IPVS services for one configured service: one for each address and port on which it listens. A fwmark
  * service is the exception and becomes a single IPVS service. That service uses port 0, so packets keep their port.
  */
-function listKernelServices(service: ServiceConfig): KernelService[] {
+export function listKernelServices(service: ServiceConfig): KernelService[] {
   if (service.mark !== null) {
     return [{ id: { kind: 'mark', mark: service.mark, family: getServiceFamily(service) }, port: 0 }];
   }
@@ -162,11 +127,8 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     name: service.name,
     service: toIpvsService(service, id),
     destinations,
-    ...(service.announced &&
-      service.scheduler === 'mh' && {
-        destinations: destinations.toSorted(compareDestinations),
-        hashWeights: listHashWeights(service, port, inputs),
-      }),
+    ...describeHashing(service, port, destinations, inputs),
+    ...(service.scheduler === 'wlc' && service.slowStartMs > 0 && { fullWeights: entries.fullWeights }),
     removed,
     ...(resets.length > 0 && { resets }),
     ...(suspects.length > 0 && { suspects }),
@@ -174,6 +136,22 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
+}
+
+/** The order in which the destinations were added decides which client a hashing scheduler sends to which. */
+function describeHashing(
+  service: ServiceConfig,
+  port: number,
+  destinations: readonly IpvsDestination[],
+  inputs: TableInputs,
+): Partial<DesiredService> {
+  if (service.announced && service.scheduler === 'mh')
+    return {
+      destinations: destinations.toSorted(compareDestinations),
+      hashWeights: listHashWeights(service, port, inputs),
+    };
+  if (!HASHING_SCHEDULERS.includes(service.scheduler)) return {};
+  return { hashOrder: service.realservers.map((own) => destinationKey(toDestinationId(service, own, port))) };
 }
 
 function listHashWeights(service: ServiceConfig, port: number, { overrides, wallMs }: TableInputs): HashWeights {
@@ -185,28 +163,35 @@ function listHashWeights(service: ServiceConfig, port: number, { overrides, wall
   );
 }
 
+interface RealserverEntries extends DestinationLists, Record<'resets' | 'suspects', readonly IpvsDestination[]> {
+  readonly fullWeights: ReadonlyMap<string, number>;
+  readonly scale: number;
+}
+
 function buildRealserverEntries(
   service: ServiceConfig,
   id: ServiceId,
   port: number,
   inputs: TableInputs,
   policy: ServicePolicy,
-): DestinationLists & Record<'resets' | 'suspects', readonly IpvsDestination[]> & { readonly scale: number } {
+): RealserverEntries {
   const destinations: IpvsDestination[] = [];
   const removed: IpvsDestination[] = [];
   const resets: IpvsDestination[] = [];
   const suspects: IpvsDestination[] = [];
+  const fullWeights = new Map<string, number>();
   const [isSticky, scale] = [hasStickyClients(service, id), getWeightScale(service)];
   for (const destination of service.realservers) {
     if (destination.unused) continue;
-    const weight = computeWeight(service, destination, inputs, policy, { isSticky, scale });
-    if (weight === 'leaving') continue;
-    const entry = toIpvsDestination(service, destination, port, typeof weight === 'number' ? weight : 0);
-    (weight === 'removed' ? removed : destinations).push(entry);
-    if (weight === 'reset') resets.push(entry);
-    if (weight === 'suspect') suspects.push(entry);
+    const { weight, fullWeight, fate } = decideWeight(service, destination, inputs, policy, { isSticky, scale });
+    if (fate === 'leaving') continue;
+    const entry = toIpvsDestination(service, destination, port, weight);
+    if (fullWeight !== undefined) fullWeights.set(destinationKey(entry), fullWeight);
+    (fate === 'removed' ? removed : destinations).push(entry);
+    if (fate === 'reset') resets.push(entry);
+    if (fate === 'suspect') suspects.push(entry);
   }
-  return { destinations, removed, resets, suspects, scale };
+  return { destinations, removed, resets, suspects, fullWeights, scale };
 }
 
 /** Without `listen`, the marked packets can have any protocol. */
@@ -247,60 +232,26 @@ function hasStickyClients(service: ServiceConfig, id: ServiceId): boolean {
 }
 
 /**
- * Returns the weight of a destination, or how it leaves the table.
- * @returns `removed` to delete it immediately; `leaving` to set weight 0 and delete it when its connections have
- * ended; `reset` to set weight 0 and end its connections; `suspect` to set weight 0 for a moment
+ * The kernel ignores the destination port in DR and TUN mode. In these modes the service's listening port is used, as
+ * in ipvsadm and keepalived.
  */
-function computeWeight(
-  service: ServiceConfig,
-  destination: DestinationConfig,
-  { getHealth, overrides, wallMs }: TableInputs,
-  policy: ServicePolicy,
-  { isSticky, scale }: { readonly isSticky: boolean; readonly scale: number },
-): number | 'removed' | 'leaving' | 'reset' | 'suspect' {
-  const name = getDestinationLabel(service, destination);
-  const health = getHealth(service.name, name);
-  const { verdict, weight, lacksRole } = health;
-  const overrideWeight = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
-  const startsUp = verdict === 'unknown' && service.start === 'up' && !lacksRole;
-  const isAlive = verdict === 'up' || startsUp || policy.isFailOpen(name);
-  const action = isAlive ? undefined : chooseFailAction(service, health, isSticky, overrideWeight === 0);
-  if (action !== undefined) return action;
-  if (destination.standby && policy.hasFailedBack && service.failBack?.connections === 'reset') return 'reset';
-  if (policy.isSorryActive) return quiescesRealservers(service) || overrideWeight === 0 ? 0 : 'leaving';
-  if (!isAlive || policy.isWaiting(name)) return 0;
-  if (policy.isSuspect(name)) return 'suspect';
-  if (overrideWeight !== undefined) return overrideWeight * scale;
-  return computeRampedWeight((weight ?? destination.weight) * scale, policy.servedMs(name), service.slowStartMs);
+export function toDestinationId(
+  { mode }: ServiceConfig,
+  { address, port }: DestinationConfig,
+  listenerPort: number,
+): DestinationId {
+  return { address, port: mode === 'nat' ? (port ?? listenerPort) : listenerPort };
 }
 
-function chooseFailAction(
-  { onFail: { action, afterMs } }: ServiceConfig,
-  { verdict, forMs, hasFailed }: RealserverHealth,
-  isSticky: boolean,
-  isDrained: boolean,
-): 'removed' | 'reset' | undefined {
-  if (verdict !== 'down') return undefined;
-  if (action === 'reset') return hasFailed && forMs >= afterMs ? 'reset' : undefined;
-  // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
-  // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
-  const isDue = action === 'remove' ? forMs >= afterMs : isSticky;
-  return isDue && (!isDrained || isSticky) ? 'removed' : undefined;
-}
-
-/**
- * Converts a configured destination to an IPVS destination. The kernel ignores the destination port in DR and TUN mode.
- * In these modes the service's listening port is used, as in ipvsadm and keepalived.
- */
 function toIpvsDestination(
   service: ServiceConfig,
   destination: DestinationConfig,
   listenerPort: number,
   weight: number,
 ): IpvsDestination {
-  const port = service.mode === 'nat' ? (destination.port ?? listenerPort) : listenerPort;
+  const id = toDestinationId(service, destination, listenerPort);
   const tunnel = service.mode === 'tun' ? toIpvsTunnel(service) : null;
-  return { ...createDestination({ address: destination.address, port }, service.mode, tunnel, destination), weight };
+  return { ...createDestination(id, service.mode, tunnel, destination), weight };
 }
 
 /** Converts the configured tunnel to the form that the kernel reports. */

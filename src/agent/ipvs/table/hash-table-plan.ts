@@ -53,6 +53,19 @@ export function planHashRepairs(entry: ServiceEntry, wanted: HashWeights, known:
   return repairs;
 }
 
+/**
+ * Returns the changes after which the destinations with these keys have been added in this order. Other destinations,
+ * such as a sorry server, stay where they are.
+ */
+export function planOrderRepair({ service, destinations }: ServiceEntry, order: readonly string[]): IpvsChange[] {
+  const added = new Map(
+    destinations.map(({ destination }, index) => [destinationKey(destination), { destination, age: index }]),
+  );
+  const listed = order.flatMap((key) => added.get(key) ?? []);
+  const first = listed.findIndex(({ age }, index) => age > (listed[index - 1]?.age ?? age));
+  return first < 0 ? [] : listed.slice(first).flatMap(({ destination }) => addAgain(service.id, destination));
+}
+
 /** The kernel gives a deleted destination its connections back. */
 function addAgain(id: ServiceId, destination: IpvsDestination): IpvsChange[] {
   const { address, port } = destination;

@@ -13,7 +13,7 @@ import type { VerificationFinding, VerificationReport } from '../../../model/sta
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { createHostFailure, HostError, toHostFailure } from '../host-failure.ts';
 import { type PathSample, SAMPLE_PATHS, samplePaths } from '../verify/path-sample.ts';
-import { findRegressions } from '../verify/regressions.ts';
+import { findLostRoles, findRegressions } from '../verify/regressions.ts';
 import { createStateFinding, hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification, toReport } from '../verify/verdict.ts';
@@ -181,13 +181,16 @@ export class ApplyVerifier {
     ];
     const isUpdated = (views: Verification['views']) =>
       findReadState(views, director)?.config.hash === run.shared.configHash;
-    const judge = ({ findings, views }: Verification): VerificationFinding[] => {
-      if (!isUpdated(views)) return [];
+    const describeUpdate = (views: Verification['views']) => {
       const unchanged = views.flatMap((view) =>
         isRead(view) && view.state.config.hash === run.shared.configHash ? [] : [view.director],
       );
+      return { director, config, unchanged, heldInstances };
+    };
+    const judge = ({ findings, views }: Verification): VerificationFinding[] => {
+      if (!isUpdated(views)) return [];
       const relevant = findings.filter((finding) => !dependsOnUnprepared(config, finding, unprepared));
-      return findRegressions(baseline, { director, config, unchanged, heldInstances }, relevant);
+      return findRegressions(baseline, describeUpdate(views), relevant);
     };
     const state = await verifyCluster(access, {
       paths: false,
@@ -198,8 +201,9 @@ export class ApplyVerifier {
           : judge({ findings: [finding], views }).length > 0,
       onWait: ({ message }) => reportActivity(run, host, `verifying the director: ${message}`),
     });
-    const regressions = judge(state);
-    if (regressions.length > 0 || !isUpdated(state.views)) return { ...state, findings: regressions };
+    if (!isUpdated(state.views)) return { ...state, findings: [] };
+    const regressions = [...judge(state), ...findLostRoles(baseline, describeUpdate(state.views), state.views)];
+    if (regressions.length > 0) return { ...state, findings: regressions };
     const paths = await this.#verifyPaths(run, access, state.views, [director]);
     const isUnprobed = (finding: VerificationFinding): boolean =>
       finding.code === 'path.probe_unsupported' && finding.director === director;

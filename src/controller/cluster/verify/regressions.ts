@@ -11,9 +11,10 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findReadState, isRead } from '../../../model/status/director-view.ts';
+import { findStandbys, isListed } from '../../../model/status/roles-and-standbys.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { isComingUp } from './service-state.ts';
-import { hasCode } from './state-finding.ts';
+import { createStateFinding, hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 import { showsMissingApplication } from './verdict.ts';
 
@@ -59,6 +60,37 @@ export function findRegressions(
     return finding.service === null
       ? isNewDirectorFault(baseline, update, finding)
       : isNewServiceFault(baseline, update, finding);
+  });
+}
+
+/**
+ * Finds the services whose traffic the change has sent to the standbys, because no other realserver has the role. A
+ * denied role is no fault, so the verification has no finding for it.
+ */
+export function findLostRoles(
+  baseline: Baseline,
+  update: UpdatedDirector,
+  views: Verification['views'],
+): VerificationFinding[] {
+  const { director, config, unchanged } = update;
+  const state = findReadState(views, director);
+  const usesStandbys = (own: AgentState | null, service: string): boolean =>
+    own !== null && findStandbys(own, service)?.since != null;
+  return config.services.flatMap((service) => {
+    const previous = service.failBack && findPreviousService(baseline.config, service);
+    if (previous === undefined || state === null || !usesStandbys(state, service.name)) return [];
+    const others = [
+      ...findReferenceDirectors(baseline, director, previous.name).map((name) => findReadState(baseline.views, name)),
+      ...unchanged.map((name) => findReadState(views, name)),
+    ];
+    const denied = state.checks.find(
+      ({ service: name, verdict, realserver }) =>
+        name === service.name && verdict === 'no-role' && !isListed(findStandbys(state, name)?.realservers, realserver),
+    );
+    if (denied === undefined || others.some((own) => usesStandbys(own, previous.name))) return [];
+    const { realserver, lastError, check } = denied;
+    const message = `service ${service.name} uses its standbys on ${director}, because ${realserver} does not have the role: ${lastError ?? check}`;
+    return createStateFinding('state.role_lost', { director, service: service.name, realserver }, message);
   });
 }
 

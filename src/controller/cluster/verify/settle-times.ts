@@ -23,7 +23,7 @@ const FIXED_DELAYS_MS: Readonly<Partial<Record<StateCode, number>>> = {
   'state.withdrawn': PEER_DELAY_MS,
   'state.tables_differ': PEER_DELAY_MS,
 };
-/** Limits every wait, because the interval of a check may be as long as a day. */
+/** Limits every wait but that for a script's first result, because the interval of a check may be as long as a day. */
 const MAX_SETTLE_MS = 60_000;
 
 /**
@@ -45,7 +45,11 @@ export function createSettleTimes(config: Config, awaitsRecovery: boolean): (fin
     'state.fault': REPORT_DELAY_MS,
     'state.peer_not_heard': PEER_DELAY_MS,
   } satisfies Partial<Record<StateCode, number>>;
-  return ({ code, severity }) => Math.min(byCode[code] ?? (severity === 'failure' ? electionMs : 0), MAX_SETTLE_MS);
+  const scriptMs = findMax([...variants].flatMap(({ scripts }) => scripts.map(({ timeoutMs }) => timeoutMs)));
+  return ({ code, severity }) => {
+    const settleMs = Math.min(byCode[code] ?? (severity === 'failure' ? electionMs : 0), MAX_SETTLE_MS);
+    return code === 'state.tracker_pending' ? Math.max(settleMs, scriptMs + REPORT_DELAY_MS) : settleMs;
+  };
 }
 
 /** Lists the time that each check and tracked script needs to change its verdict in either direction. */

@@ -59,6 +59,7 @@ const SEVERITIES = {
   'state.external_gateway_elsewhere': 'failure',
   'state.table_not_programmed': 'failure',
   'state.no_healthy_realserver': 'failure',
+  'state.role_lost': 'failure',
   'state.keys_unsupported': 'failure',
   'state.service_disabled': 'warning',
   'state.realserver_down': 'warning',

@@ -1,18 +1,28 @@
 /** Warns about `slow_start` and `suspect` in services whose scheduler or persistence keeps them from working. */
 import { asksForSuspects, canScaleWeights, findSuspectObstacle, UNWEIGHTED_SCHEDULERS } from '../scheduler-traits.ts';
+import type { SchedulerName } from '../schema/scheduler.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /** The smallest weight that rises in enough steps without a scale. */
 const MIN_RAMP_WEIGHT = 10;
 const OTHER_SCHEDULER = 'the scheduler wlc or wrr';
+const KEEPS_VIP = 'keeps the connections of a VIP on one realserver';
+const RAMP_OBSTACLES: Partial<Record<SchedulerName, string>> = {
+  fo: 'sends all connections to the highest weight',
+  ovf: 'fills the realserver with the highest weight first',
+  sed: 'sends short connections to the highest weight',
+  nq: 'sends short connections to the first idle realserver, whatever its weight',
+  lblc: KEEPS_VIP,
+  lblcr: KEEPS_VIP,
+};
 
 function findRampProblem({ scheduler, realservers }: ServiceConfig): readonly [string, string] | undefined {
+  const obstacle = RAMP_OBSTACLES[scheduler];
+  if (obstacle !== undefined) return [`is not gradual, because scheduler ${scheduler} ${obstacle}`, OTHER_SCHEDULER];
   if (canScaleWeights(scheduler)) return undefined;
   if (UNWEIGHTED_SCHEDULERS.includes(scheduler))
     return [`has no effect, because scheduler ${scheduler} treats all weights above 0 alike`, OTHER_SCHEDULER];
-  if (scheduler === 'fo')
-    return ['is not gradual, because scheduler fo sends all connections to the highest weight', OTHER_SCHEDULER];
   const small = realservers.find(({ weight }) => weight > 0 && weight < MIN_RAMP_WEIGHT);
   return (
     small && [

@@ -54,7 +54,14 @@ describe('a service whose realservers all fail at once', () => {
 
   it('does not regain its quorum from the weights that a restarted agent finds in the kernel', () => {
     const presumed = up.map((realserver) => ({ ...realserver, isPresumedUp: true }));
-    const health = updateServiceHealth(createServiceHealth(0, { quorum: 'down' }), RULES, presumed, 'unknown', 0);
+    const servingSince = new Map(NAMES.map((name) => [name, 0]));
+    const health = updateServiceHealth(
+      createServiceHealth(0, { quorum: 'down', servingSince }),
+      RULES,
+      presumed,
+      'unknown',
+      0,
+    );
     expect([health.quorum, health.servingSince.size]).toEqual(['down', 3]);
     expect(updateServiceHealth(health, RULES, up, 'unknown', 100).quorum).toBe('up');
   });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { buildDesiredTable, type RealserverHealth } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { buildDesiredTable } from '../../../../src/agent/ipvs/table/desired-table.ts';
 import { listFwmarkRules } from '../../../../src/agent/ipvs/table/fwmark-rules.ts';
+import type { RealserverHealth } from '../../../../src/agent/ipvs/table/table-inputs.ts';
 import type { Override } from '../../../../src/agent/ipvs/table/weight-override.ts';
 import { serviceKey } from '../../../../src/agent/wire/ipvs.ts';
 import { storedConfig } from '../../stored-config-fixture.ts';

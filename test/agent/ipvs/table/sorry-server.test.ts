@@ -1,9 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  buildDesiredTable,
-  DEFAULT_POLICY,
-  type ServicePolicy,
-} from '../../../../src/agent/ipvs/table/desired-table.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../../src/agent/ipvs/table/desired-table.ts';
+import type { ServicePolicy } from '../../../../src/agent/ipvs/table/table-inputs.ts';
 import type { Override } from '../../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey } from '../../../../src/agent/wire/ipvs.ts';
 import { storedConfig, webTopology } from '../../stored-config-fixture.ts';

@@ -165,14 +165,16 @@ services:
   ovf: { listen: 10.0.0.9:91, mode: dr, scheduler: ovf, slow_start: 30s }
   lblc: { listen: 10.0.0.9:92, mode: dr, scheduler: lblc, slow_start: 30s }
   heavy: { listen: 10.0.0.9:99, mode: dr, scheduler: mh, slow_start: 30s, realservers: [web2] }
+#! 8:69: warning: services.sed.slow_start: `slow_start` is not gradual, because scheduler sed sends short connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 9:67: warning: services.nq.slow_start: `slow_start` is not gradual, because scheduler nq sends short connections to the first idle realserver, whatever its weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 11:67: warning: services.rr.slow_start: `slow_start` has no effect, because scheduler rr treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 12:67: warning: services.lc.slow_start: `slow_start` has no effect, because scheduler lc treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 13:67: warning: services.dh.slow_start: `slow_start` has no effect, because scheduler dh treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 14:67: warning: services.fo.slow_start: `slow_start` is not gradual, because scheduler fo sends all connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 15:67: warning: services.sh.slow_start: `slow_start` is not gradual with scheduler sh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 16:67: warning: services.mh.slow_start: `slow_start` is not gradual with scheduler mh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
-#! 17:69: warning: services.ovf.slow_start: `slow_start` is not gradual with scheduler ovf, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
-#! 18:71: warning: services.lblc.slow_start: `slow_start` is not gradual with scheduler lblc, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 17:69: warning: services.ovf.slow_start: `slow_start` is not gradual, because scheduler ovf fills the realserver with the highest weight first (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 18:71: warning: services.lblc.slow_start: `slow_start` is not gradual, because scheduler lblc keeps the connections of a VIP on one realserver (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 --- # suspects in no service
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
