@@ -3,8 +3,8 @@ import { expect, it, vi } from 'vitest';
 import { takeSnapshot } from '../../src/agent/decisions/agent-view.ts';
 import { getInstanceGroup, listObstacles } from '../../src/agent/decisions/obstacles.ts';
 import { idleLines } from '../agent/resync/fixtures.ts';
+import { ROUTED_VIP, VIP } from './site.ts';
 import { startCluster } from './story.ts';
-import { ROUTED_VIP, VIP } from './topology.ts';
 
 async function start(settings = {}) {
   const cluster = await startCluster({ directors: 3, ...settings });

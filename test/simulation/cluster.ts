@@ -7,18 +7,12 @@ import {
 } from '../../src/model/config/bgp.ts';
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
 import { Director } from './director.ts';
+import { editTopology } from './edits.ts';
 import { Network, toSegment } from './network.ts';
-import {
-  CLOSED_PORT,
-  DEFAULT_SETTINGS,
-  GATEWAY,
-  loadConfig,
-  REALSERVERS,
-  ROLE_PORT,
-  ROUTED_VIP,
-  SECOND_VIP,
-  VIP,
-} from './topology.ts';
+import { createRandom } from './random.ts';
+import { listGroups } from './services.ts';
+import { GATEWAY, hasTypo, REPORTED_WEIGHT, toMachine } from './site.ts';
+import { buildTopology, DEFAULT_SETTINGS, loadConfig } from './topology.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 export const TICK_MS = 500;
@@ -31,59 +25,52 @@ export class Cluster {
   readonly settings;
   readonly network: Network;
   readonly directors: Director[];
-  /** The services of each VIP that clients use, each as `{port, realservers, standbys, hasRole}`. A replica is not listed. */
-  readonly vips = new Map();
+  /** The first VIP of each instance or announcement that has clients. The others move with it. */
+  readonly vips: string[];
   readonly lines = [];
   /** Each function says whether a realserver refuses a director. */
   readonly outages = new Set();
+  /** Each list has realservers that work, but fail their ordinary checks. */
+  readonly brokenPages = new Set();
   /** Each function gives the fault of a director's proxy, `dead` or `frozen`, if it has one. */
   readonly proxyFaults = new Set();
   /** The newest entry names the realserver that has the role. */
   readonly primaries = new Set([{ name: 'api1' }]);
-  /** The newest configuration that an operator has begun to install. */
+  /** The newest topology that an operator has begun to install, and its configuration. */
+  topology;
   stored;
+  /** What the edits of the topology have done, one line each. */
+  readonly edits = [];
   /** How long a kernel takes to list its connections, and when one last did that. */
   readonly listingMs: number;
   listedMs = -Infinity;
   onTick = () => {};
-  #seed: number;
+  onTableChange = (_director) => {};
+  onFlush = (_director, _service, _destination) => {};
+  onTopology = (_config) => {};
+  onCommand = (_director, _program) => {};
+  readonly random;
   readonly #answeredMs = new Map();
 
   constructor(settings = {}, seed = 1) {
     this.settings = { ...DEFAULT_SETTINGS, ...settings };
-    this.#seed = seed;
+    this.random = createRandom(seed).next;
     this.listingMs = this.settings.hasLargeTable ? LARGE_TABLE_LISTING_MS : 0;
-    this.stored = loadConfig(this.settings);
+    const { tree, texts } = editTopology(buildTopology(this.settings), this.settings.edits);
+    this.setTopology(tree, loadConfig(tree), texts);
     this.network = new Network(this.time, this.random);
     this.directors = this.network.directors;
     for (const _ of this.stored.config.directors)
       this.directors.push(new Director(this, this.directors.length + 1, this.stored));
-    for (const { listen, realservers } of this.stored.config.services) {
-      const [{ address, port }] = listen;
-      const names = realservers.map(({ name }) => name);
-      const hasRole = realservers[0].checks.some(({ role }) => role);
-      const listEligible = () => names.filter((name) => !hasRole || name === this.primary);
-      const service = {
-        port,
-        hasRole,
-        standbys: realservers.flatMap(({ name, standby }) => (standby ? name : [])),
-        get realservers() {
-          return listEligible();
-        },
-      };
-      this.vips.set(address, [...(this.vips.get(address) ?? []), service]);
-    }
-    if (!this.settings.hasServices)
-      for (const vip of { bgp: [ROUTED_VIP], 'two-instances': [VIP, SECOND_VIP] }[this.settings.kind] ?? [VIP])
-        this.vips.set(vip, []);
+    this.vips = listGroups(this.stored.config).map(({ vip }) => vip);
     this.#tick();
   }
 
-  /** The generator of Park and Miller. */
-  readonly random = () => {
-    this.#seed = (Math.abs(this.#seed) * 48_271 + 1) % 2_147_483_647;
-    return this.#seed / 2_147_483_647;
-  };
+  setTopology(topology, stored, edits) {
+    Object.assign(this, { topology, stored });
+    this.edits.push(...edits.map((text) => `generation ${stored.generation}: ${text}`));
+    this.onTopology(stored.config);
+  }
 
   get primary() {
     return [...this.primaries].at(-1).name;
@@ -108,21 +95,43 @@ export class Cluster {
     );
   }
 
-  async probe(director, { address, port, timing }, sleep) {
+  async probe(director, { check, address, path, timing }, sleep) {
+    if (check.kind === 'file')
+      return hasTypo(check) ? { ok: false, latencyMs: 0, error: 'no file' } : { ok: true, latencyMs: 0 };
+    // The agent trusts a `via: vip` probe only if IPVS has an entry for it.
+    if (path) director.kernel.ipvs.countProbe(check.target.mark);
     const isReachable = this.network.connects(director.name, 'realservers', 'eth2');
     if (!isReachable) await sleep(timing.timeoutMs);
-    const isAnswered = port === ROLE_PORT ? toRealserver(address) === this.primary : port !== CLOSED_PORT;
-    const isOpen = isAnswered && this.works(director, toRealserver(address));
-    if (isReachable && isOpen) return { ok: true, latencyMs: 1 };
-    return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
+    const machine = toMachine(path?.address ?? address);
+    const member = { machine, hasRole: check.role, isChecked: !check.role, hasTypo: hasTypo(check) };
+    if (!isReachable || !this.passes(director, member))
+      return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
+    if (check.role) director.kernel?.roleHolders.add(machine);
+    return { ok: true, latencyMs: 1, ...(check.setsWeight && { weight: REPORTED_WEIGHT }) };
+  }
+
+  /** Whether all checks of a service's member would pass now. */
+  passes(director, member) {
+    const { machine, isChecked, hasRole, hasTypo } = member;
+    if (hasTypo || !this.hasRole(member) || ((isChecked || hasRole) && !this.works(director, machine))) return false;
+    for (const broken of this.brokenPages) if (isChecked && broken.includes(machine)) return false;
+    return true;
+  }
+
+  /** Whether the member has the role, or needs none. */
+  hasRole({ hasRole, machine }) {
+    return !hasRole || machine === this.primary;
   }
 
   askBird(director, command) {
     if (command === 'show bfd sessions') return [];
     const state = this.reachesClients(director) ? 'up 12:00:00.000 Established' : 'start 12:00:00.000 Active';
-    if (command === 'show protocols') return [`${toBirdProtocol('router')} BGP --- ${state}`];
+    if (command === 'show protocols')
+      return Object.keys(this.topology.bgp.peers).map((peer) => `${toBirdProtocol(peer)} BGP --- ${state}`);
     const leases = Object.keys(director.kernel.announcementNetwork.on(LEASE_INTERFACE));
-    return leases.map((vip) => `${vip}/32 unicast [${BIRD_LEASE_PROTOCOL} 12:00:00.000] * (240)`);
+    return leases.map(
+      (vip) => `${vip}/${vip.includes(':') ? 128 : 32} unicast [${BIRD_LEASE_PROTOCOL} 12:00:00.000] * (240)`,
+    );
   }
 
   reachesClients({ kernel, name }) {
@@ -138,7 +147,7 @@ export class Cluster {
 
   works({ name }, realserver) {
     for (const refuses of this.outages) if (refuses(name, realserver)) return false;
-    return this.network.connects(name, 'realservers', 'eth2');
+    return realserver !== undefined && this.network.connects(name, 'realservers', 'eth2');
   }
 
   getProxyState({ name }) {
@@ -161,20 +170,24 @@ export class Cluster {
     return announcing.length > 0 ? announcing : list(LAST_RESORT_INTERFACE);
   }
 
-  /** Returns the realservers to which a director's kernel sends new connections. */
-  listWeighted({ kernel }, vip, port) {
-    const entry = kernel?.ipvs.entries.find(({ service: { id } }) => id.address === vip && id.port === port);
-    const destinations = entry?.destinations.map(({ destination }) => destination) ?? [];
-    return destinations.filter(({ weight }) => weight > 0).map(({ address }) => toRealserver(address));
+  /** Returns the realservers to which a director's kernel sends new connections of the service on a port. */
+  listWeighted(director, port) {
+    const service = director.setup.services.find(({ id }) => id === `port ${port}`);
+    return this.listServing(director, service).map(({ machine }) => machine);
+  }
+
+  /** Returns the members of a service that get new connections. */
+  listServing({ kernel }, { kernelKeys, members }) {
+    const destinations = kernel?.ipvs.list(kernelKeys[0]) ?? [];
+    return members.filter(({ address }) =>
+      destinations.some(({ destination }) => destination.address === address && destination.weight > 0),
+    );
   }
 
   /** Whether the director's proxy answers, and each service of the VIP has a working realserver in its table. */
   forwards(director, vip) {
-    const hasRealservers = this.vips
-      .get(vip)
-      .every(({ port, realservers }) =>
-        this.listWeighted(director, vip, port).some((name) => realservers.includes(name) && this.works(director, name)),
-      );
+    const isUsable = (member) => this.hasRole(member) && this.works(director, member.machine);
+    const hasRealservers = director.listServices(vip).every((own) => this.listServing(director, own).some(isUsable));
     return hasRealservers && this.getProxyState(director) === 'up';
   }
 
@@ -190,7 +203,7 @@ export class Cluster {
   #tick() {
     this.time.after(TICK_MS, () => this.#tick());
     for (const { vips } of this.stored.config.instances) this.#resolve(vips[0].address);
-    if (this.settings.hasClients) for (const vip of this.vips.keys()) this.#sendRequests(vip);
+    if (this.settings.hasClients) for (const vip of this.vips) this.#sendRequests(vip);
     this.onTick();
   }
 
@@ -208,14 +221,11 @@ export class Cluster {
   }
 
   #sendRequests(vip) {
-    const [service] = this.vips.get(vip);
     for (const hop of this.listNextHops(vip).filter(({ name }) => this.network.passes('router', name, 'eth1'))) {
       hop.receivedFrames.eth1++;
-      if (service !== undefined && hop.accepts(vip)) hop.kernel.ipvs.countPacket(`tcp ${vip}:${service.port}`);
+      if (!hop.accepts(vip)) continue;
+      for (const { kernelKeys } of hop.listServices(vip))
+        for (const key of kernelKeys) hop.kernel.ipvs.countPacket(key);
     }
   }
-}
-
-function toRealserver(address) {
-  return Object.keys(REALSERVERS).find((name) => REALSERVERS[name] === address);
 }

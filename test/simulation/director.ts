@@ -6,20 +6,25 @@ import { Journal } from '../../src/agent/runtime/journal.ts';
 import { Supervisor } from '../../src/agent/supervisor.ts';
 import { startVrrpProcess } from '../../src/agent/vrrp/process/main.ts';
 import { OverloadGuard } from '../../src/agent/vrrp/process/overload-guard.ts';
+import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
 import { FakeAddresses } from '../agent/kernel/fakes/fake-addresses.ts';
 import { FakeAnnouncementNetwork } from '../agent/kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from '../agent/kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from '../agent/kernel/fakes/fake-connection-table.ts';
 import { FakeFirewall } from '../agent/kernel/fakes/fake-firewall.ts';
-import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
 import { FakeMacvlans } from '../agent/kernel/fakes/fake-macvlans.ts';
 import { FakeServiceManager } from '../agent/kernel/fakes/fake-service-manager.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
 import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
+import { IpvsWithSessions } from './kernel.ts';
 import { createStreams, toSegment } from './network.ts';
+import { readConfig } from './services.ts';
+import { hasTypo, VIP } from './site.ts';
 import { Process } from './virtual-time.ts';
 
 const [CONFIG, HANDOVER] = ['/state/config.json', '/run/handover'];
+const KEY_FILE = '/state/exchange.key';
+const NO_FILE = Object.assign(new Error('ENOENT: no such file'), { code: 'ENOENT' });
 const EPOCH_MS = 1_800_000_000_000;
 /** The monotonic clock starts again at each boot, and the agent starts this much later. */
 const UPTIME_MS = 20_000;
@@ -44,6 +49,9 @@ export class Director {
   readonly #number: number;
   #bootMs = 0;
   #ids = 0;
+  /** The supervisor that was started last, and the last configuration that one had. */
+  #latest: Supervisor | undefined;
+  #stored;
   #stopVrrp;
   #serveSupervisor;
 
@@ -53,9 +61,16 @@ export class Director {
     this.name = `lb${number}`;
     this.mac = Uint8Array.of(2, 0, 0, 0, 0, number);
     this.macText = `02:00:00:00:00:0${number}`;
-    const files = { [CONFIG]: JSON.stringify({ ...stored, self: this.name }), '/state/exchange.key': keyText(KEY) };
+    const files = { [CONFIG]: JSON.stringify({ ...stored, self: this.name }), [KEY_FILE]: keyText(KEY) };
+    this.#stored = { ...stored, self: this.name, config: selectDirectorConfig(stored.config, this.name) };
     this.fs = memfs(files).fs;
-    const { openSync } = this.fs;
+    const { openSync, readFileSync } = this.fs;
+    // The agent reads its key files every second, which would take a tenth of an episode's time.
+    this.fs.readFileSync = (path, ...options) => {
+      if (!path.startsWith(KEY_FILE)) return readFileSync(path, ...options);
+      if (path === KEY_FILE) return keyText(KEY);
+      throw NO_FILE;
+    };
     this.fs.openSync = (path, flags, mode) => {
       if (!this.isDiskFull || flags === 'r' || path.startsWith('/run/')) return openSync(path, flags, mode);
       throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
@@ -77,15 +92,24 @@ export class Director {
       addresses.setLink({ index: index + 2, name, mac: this.macText });
       const address = `10.9.${index}.${this.#number}`;
       addresses.add({ interface: name, address, prefixLength: 24, scope: 'global', validSeconds: null });
+      const address6 = `${index === 0 ? 'fd09' : 'fd09:1'}::${this.#number}`;
+      addresses.add({ interface: name, address: address6, prefixLength: 64, scope: 'global', validSeconds: null });
     }
+    const sysctls = new FakeSysctls();
+    const ipvs = new IpvsWithSessions(sysctls);
+    ipvs.onChange = () => this.kernel?.ipvs === ipvs && this.#cluster.onTableChange(this);
+    ipvs.onFlush = (...flush) => this.kernel?.ipvs === ipvs && this.#cluster.onFlush(this, ...flush);
     this.kernel = {
       addresses,
-      ipvs: new FakeIpvs(),
+      ipvs,
       firewall: new FakeFirewall(),
-      sysctls: new FakeSysctls(),
+      sysctls,
       closed: new FakeClosedConnections(),
       connectionTable: new FakeConnectionTable(),
       announcementNetwork: new FakeAnnouncementNetwork(this.clock),
+      /** The results that the agent has been given since the boot: by probe, and the machines that have had the role. */
+      probes: new Map(),
+      roleHolders: new Set(),
     };
   }
 
@@ -131,6 +155,50 @@ export class Director {
   /** Whether the API answers. */
   get answers() {
     return this.supervisor !== undefined && this.processes.supervisor.state === 'running';
+  }
+
+  /** The configuration that runs, or that ran last. */
+  get stored() {
+    this.#stored = this.#latest?.stored ?? this.#stored;
+    return this.#stored;
+  }
+
+  get setup() {
+    return readConfig(this.stored);
+  }
+
+  listServices(vip) {
+    return this.setup.byVip.get(vip) ?? [];
+  }
+
+  /** The name that the instance of {@link VIP} has here. */
+  get instance() {
+    return this.stored.config.instances.find(({ vips }) => vips[0].address === VIP)?.name;
+  }
+
+  get isOnTrial() {
+    return this.#latest?.components.activeConfig.trial != null;
+  }
+
+  /** Whether the configuration to which a trial would return has a typo. */
+  get hadTypo() {
+    return this.#latest.components.activeConfig.trial.confirmed.hash.endsWith('typo');
+  }
+
+  isDrained(name) {
+    return this.#latest?.components.overrides.all.some(({ realserver }) => realserver === name) === true;
+  }
+
+  getHealth(service) {
+    return this.#latest?.components.checks.policies.getHealth(service);
+  }
+
+  /** Whether a realserver has failed so often that it needs longer to come up. */
+  isDamped({ probes }) {
+    return probes.some((key) => {
+      const state = this.#latest.components.checks.prober.getState(key);
+      return state?.verdict === 'down' && state.falls > 1;
+    });
   }
 
   /** Whether the configuration on disk has this hash. */
@@ -203,15 +271,36 @@ export class Director {
       listConnections: async () => [],
       findLocalInterfaces: (vips) => new Map(vips.filter((vip) => this.holds(vip)).map((vip) => [vip, toSegment(vip)])),
       connectVrrp: () => this.#connectVrrp(process),
-      createProbe: (spec) => () => cluster.probe(this, spec, sleep),
+      createProbe: (spec) => {
+        const before = system.probes.get(spec.key);
+        const results = {
+          process,
+          outOf: new Set(before?.process === process ? [] : before?.outOf),
+          failures: 0,
+          isDown: false,
+        };
+        system.probes.set(spec.key, results);
+        return async () => {
+          const result = await cluster.probe(this, spec, sleep);
+          const failures = result.ok ? 0 : results.failures + 1;
+          if (result.ok) results.outOf.clear();
+          Object.assign(results, { failures, isDown: failures > spec.timing.retries });
+          return result;
+        };
+      },
+      runProgram: async (program) => {
+        cluster.onCommand(this, program);
+        await sleep(10);
+        return { problem: undefined, exitCode: 0, output: '' };
+      },
       createChannels: () => [],
       bird: { ask: async (command) => cluster.askBird(this, command), close() {} },
       processTable: {
-        listProcessIds: async () => ['1'],
-        readProcessWords: async () => (cluster.getProxyState(this) === 'dead' ? [] : ['proxy']),
+        listProcessIds: async () => ['proxy', 'helper'],
+        readProcessWords: async (id) => (cluster.getProxyState(this) === 'dead' ? [] : [id]),
       },
-      runScript: async ({ timeoutMs }) => {
-        const state = cluster.getProxyState(this);
+      runScript: async ({ run, timeoutMs }) => {
+        const state = hasTypo(run) ? 'frozen' : cluster.getProxyState(this);
         await sleep(state === 'frozen' ? timeoutMs : 10);
         return state === 'up' ? undefined : `the proxy is ${state}`;
       },
@@ -225,7 +314,9 @@ export class Director {
     process.onExit(() => {
       this.supervisor = undefined;
     });
+    this.#latest = supervisor;
     await supervisor.start();
+    for (const [key, results] of system.probes) if (results.process !== process) system.probes.delete(key);
     if (process.state !== 'dead') this.supervisor = supervisor;
   }
 

@@ -4,6 +4,7 @@
  * cannot happen.
  */
 import fc from 'fast-check';
+import { anyEdits } from './edits.ts';
 
 const director = fc.integer({ min: 1, max: 4 });
 const program = fc.constantFrom('supervisor', 'vrrp');
@@ -18,6 +19,13 @@ const TRAFFIC = {
   'peer sync': ({ protocol }) => protocol === 'peer-sync',
 };
 const GROUPS = [['web1', 'web2', 'web3', 'api1'], ['web1', 'web2', 'web3'], ['api1'], ['web1', 'web2'], ['web3']];
+
+const change = {
+  edits: anyEdits(3, 5),
+  typo: fc.noShrink(fc.oneof({ weight: 1, arbitrary: fc.constant(0) }, { weight: 3, arbitrary: fc.nat() })),
+};
+const describeChange = ({ changesVrid, hasTypo }) =>
+  `a change${changesVrid ? ' with a new VRID' : ''}${hasTypo ? ' with a typo' : ''}`;
 
 function include(set, item) {
   set.add(item);
@@ -158,6 +166,14 @@ export const FAULTS = {
     begin: ({ cluster, own, realservers }) =>
       include(cluster.outages, (name, realserver) => name === own.name && realservers.includes(realserver)),
   },
+  page: {
+    needs: 'hasServices',
+    weight: 2,
+    fields: { realservers: fc.constantFrom(...GROUPS) },
+    isShared: true,
+    describe: ({ realservers }) => `${realservers.join(', ')} work, but fail their checks`,
+    begin: ({ cluster, realservers }) => include(cluster.brokenPages, [...realservers]),
+  },
   switchover: {
     needs: 'hasPools',
     weight: 6,
@@ -184,7 +200,7 @@ export const FAULTS = {
   drain: {
     needs: 'hasServices',
     weight: 2,
-    fields: { director, isLocal: fc.boolean(), realserver: fc.constantFrom('web1', 'web3') },
+    fields: { director, isLocal: fc.boolean(), realserver: fc.constantFrom('web1', 'web3', 'web3', 'api1') },
     isShared: true,
     describe: ({ own, isLocal, realserver }) => `${realserver} is drained${isLocal ? ` through ${own.name}` : ''}`,
     begin: ({ cluster, operator, own, isLocal, realserver }) =>
@@ -215,25 +231,27 @@ export const FAULTS = {
   },
   apply: {
     weight: 4,
-    fields: { changesVrid: fc.constantFrom(false, true, true), count: fc.constantFrom(1, 1, 1, 2, 3) },
-    describe: ({ changesVrid, count }) =>
-      `only ${count} of the directors have a new ${changesVrid ? 'VRID' : 'weight'}`,
-    begin: ({ operator, changesVrid, count }) => operator.rollouts.apply({ changesVrid, count }),
+    fields: {
+      ...change,
+      changesVrid: fc.boolean(),
+      hasTypo: fc.constantFrom(false, false, false, true),
+      count: fc.constantFrom(1, 1, 1, 2, 4),
+    },
+    describe: (fault) => `only ${fault.count} of the directors have ${describeChange(fault)}`,
+    begin: (fault) => fault.operator.rollouts.apply(fault),
   },
   trial: {
-    needs: 'hasServices',
-    weight: 5,
+    weight: 7,
     fields: {
-      changesVrid: fc.constantFrom(false, false, true),
+      ...change,
+      changesVrid: fc.constantFrom(false, false, false, true),
       hasTypo: fc.boolean(),
       // The next apply ends the trial, so it must often come after the agent's own time limit.
       forS: fc.oneof(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 65, max: 110 })),
       requests: fc.constantFrom(1, 1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 12),
     },
-    describe: ({ changesVrid, hasTypo, requests }) =>
-      `an apply of a new ${changesVrid ? 'VRID' : 'weight'}${hasTypo ? ' and a wrong check' : ''} dies after ${requests} requests`,
-    begin: ({ operator, changesVrid, hasTypo, requests }) =>
-      operator.rollouts.apply({ changesVrid, hasTypo, requests }),
+    describe: (fault) => `an apply of ${describeChange(fault)} dies after ${fault.requests} requests`,
+    begin: (fault) => fault.operator.rollouts.apply(fault),
   },
 };
 

@@ -10,7 +10,7 @@ const LATENCY_MS = 0.5;
 const RETRANSMIT_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 3_000;
 
-export const toSegment = (address) => (address.startsWith('10.9.0.') ? 'eth1' : 'eth2');
+export const toSegment = (address) => (/^(10\.9\.0\.|fd09::)/.test(address) ? 'eth1' : 'eth2');
 
 export class Network {
   /** Each function says whether it drops `{from, to, segment, protocol}`. */
@@ -94,6 +94,8 @@ export class Network {
 
   /** A gratuitous ARP moves the VIP's traffic. The kernel of another director answers a probe for its address. */
   #sendArp(sender, segment, frame) {
+    // An IPv6 VIP moves with the IPv4 VIP of its instance, so neighbour discovery is left out.
+    if (frame[12] !== 0x08) return;
     const target = frame.subarray(38, 42).join('.');
     if (parseArpSender(frame).address === target) {
       const neighbour = segment === 'eth1' ? 'router' : 'realservers';

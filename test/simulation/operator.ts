@@ -2,7 +2,7 @@
 import { HttpError } from '../../src/agent/runtime/http-error.ts';
 import type { Cluster } from './cluster.ts';
 import { Rollouts } from './rollout.ts';
-import { VIP } from './topology.ts';
+import { VIP } from './site.ts';
 
 const RETRY_MS = 1_000;
 const OWNER = 'ops';
@@ -10,7 +10,7 @@ const OWNER = 'ops';
 /** For each kind of order: the requests that give and end it, and whether the agent has saved one that must last. */
 const ORDERS = {
   drain: {
-    toRequest: (realserver, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [realserver] }],
+    toRequest: (name, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [name] }],
     isSaved: (state) => state.overridesWriteError === undefined,
   },
   block: {
@@ -25,6 +25,11 @@ const ORDERS = {
     toRequest: (_name, isEnd) => [isEnd ? '/v1/release' : '/v1/hold', { forMs: 86_400_000 }],
   },
 };
+
+/** Returns the name that a machine has on a director, if it is a realserver there. */
+export function findName({ setup }, machine) {
+  return setup.services.flatMap(({ members }) => members).find((member) => member.machine === machine)?.name;
+}
 
 export class Operator {
   /**
@@ -53,15 +58,17 @@ export class Operator {
     const { toRequest, isSaved } = ORDERS[kind];
     const order = { kind, subject, confirmed: new Set(), isEnding: false };
     const isShared = kind === 'drain' || kind === 'block';
+    const getName = (director) => (kind === 'drain' ? findName(director, subject) : subject);
     this.orders.add(order);
-    for (const director of directors)
-      void this.#ask(director, ...toRequest(subject, false)).then((isDone) => {
+    for (const director of directors.filter(getName))
+      void this.#ask(director, ...toRequest(getName(director), false)).then((isDone) => {
         if (isDone && isSaved?.(director.supervisor.state())) order.confirmed.add(director);
       });
     return async () => {
       order.isEnding = true;
       const end = async (director) => {
-        while (director.isDiskFull || !(await this.#ask(director, ...toRequest(subject, true)))) await this.#wait();
+        const isEnded = () => !getName(director) || this.#ask(director, ...toRequest(getName(director), true));
+        while (director.isDiskFull || !(await isEnded())) await this.#wait();
       };
       await Promise.all((isShared ? this.#cluster.directors : directors).map(end));
       this.orders.delete(order);
@@ -77,7 +84,7 @@ export class Operator {
     const cluster = this.#cluster;
     for (const master of cluster.directors.filter((own) => own.holds(VIP))) {
       const isSafe = (own) => own === master || cluster.exchanges(own, master) || cluster.forwards(own, VIP);
-      if (cluster.directors.every(isSafe)) void this.#ask(master, '/v1/yield', { instance: 'public' });
+      if (cluster.directors.every(isSafe)) void this.#ask(master, '/v1/yield', { instance: master.instance });
     }
   }
 

@@ -7,7 +7,7 @@ async function play(settings, ...faults) {
   const result = { moves: [], unservedS: [] };
   let before: string | undefined;
   const { broken, text, cluster } = await playStory({ settings, faults }, (cluster) => {
-    const [[vip], second] = [cluster.vips.keys(), cluster.time.nowMs / 1_000 - 10];
+    const [[vip], second] = [cluster.vips, cluster.time.nowMs / 1_000 - 10];
     const names = cluster.directors.flatMap((own) => (cluster.claims(own, vip) ? own.name : [])).join(' ');
     if (names !== (before ?? names)) result.moves.push([second, names]);
     if (!cluster.isServed(vip)) result.unservedS.push(second);

@@ -1,7 +1,7 @@
 /** Plays switchovers and failures in a cluster whose services have a role and a standby. */
 import { describe, expect, it } from 'vitest';
+import { VIP } from './site.ts';
 import { playStory } from './story.ts';
-import { VIP } from './topology.ts';
 
 /** Returns each change of the MASTER, and of the members that it uses on a port, as `[second, text]`. */
 async function play(port, faults, settings = {}) {
@@ -9,7 +9,7 @@ async function play(port, faults, settings = {}) {
   let before: string | undefined;
   const { broken, text, cluster } = await playStory({ settings: { hasPools: true, ...settings }, faults }, (own) => {
     const master = own.directors.find((director) => own.claims(director, VIP));
-    const now = master ? `${master.name}: ${own.listWeighted(master, VIP, port).sort()}` : before;
+    const now = master ? `${master.name}: ${own.listWeighted(master, port).sort()}` : before;
     if (now !== (before ?? now)) changes.push([own.time.nowMs / 1_000 - 10, now]);
     before = now;
   });

@@ -1,34 +1,45 @@
 /**
  * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
- * agent for its opinion.
+ * agent for its opinion. traffic.ts checks those about the realservers.
  */
 import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
-import type { Operator } from './operator.ts';
+import { findName, type Operator } from './operator.ts';
+import { measureChecks } from './services.ts';
+import { Traffic } from './traffic.ts';
 
 const TRIAL_LIMIT_MS = 60_000;
 /** The supervisor decides at least once a second. */
 const REACTION_MS = 2_000;
 
 /** The time bounds, with the formulas of the manual. */
-export function computeBounds({ instances, services }) {
-  const masterDownMs = 4 * (instances[0]?.advertIntervalMs ?? 0);
-  // A tracked script with the default settings runs every second, and must fail twice.
-  const {
-    intervalMs = 1_000,
-    timeoutMs = 1_000,
-    retries = 1,
-    retryDelayMs = 0,
-  } = services[0]?.realservers[0].checks[0].timing ?? {};
-  const detectionMs = intervalMs + (1 + retries) * timeoutMs + retries * retryDelayMs;
+export function computeBounds(config) {
+  const settings = [...config.instances, ...(config.bgp?.announcements ?? [])].flatMap((own) => [
+    own,
+    ...Object.values(own.perDirector ?? {}),
+  ]);
+  const findLongest = (read) => Math.max(0, ...settings.map((own) => read(own) ?? 0));
+  const masterDownMs = 4 * findLongest((own) => own.advertIntervalMs);
+  const processes = settings.flatMap(({ track }) => track.processes ?? []);
+  const detectionMs = Math.max(
+    measureChecks(config),
+    ...processes.flatMap((own) => [own.delayMs + 1_000, own.forkDelayMs + 1_000]),
+  );
+  const delayMs = findLongest((own) => own.preemptDelayMs) + findLongest((own) => own.startAfter.linkUpMs);
   return {
+    detectionMs,
     agreeMs: 3_000 + 2 * masterDownMs,
     knowMs: detectionMs + 3_000,
-    settleMs: Math.max(2 * detectionMs + 10_000, 10_000 + ARP_TIMEOUT_MS) + 2 * masterDownMs,
+    settleMs: Math.max(2 * detectionMs + 10_000, 10_000 + ARP_TIMEOUT_MS) + 2 * masterDownMs + delayMs,
   };
 }
 
 export class Promises {
+  /** The largest of all configurations so far. */
   readonly bounds;
+  readonly traffic: Traffic;
+  readonly startMs: number;
+  /** The faults that have begun and not ended. */
+  readonly faults = new Set();
   /** The first promise that was broken, as `{promise, text, atMs}`. */
   broken;
   readonly #cluster: Cluster;
@@ -37,15 +48,33 @@ export class Promises {
   #changedMs = 0;
   #excusedMs = 0;
   #lastInnocent;
+  #hashes;
   /** Since when each condition has been true, by name. */
   #sinceMs = new Map();
   #nextSinceMs = new Map();
   readonly #claimers = new Map();
+  readonly #strictMs = new Map();
 
   constructor(cluster: Cluster, operator: Operator) {
     this.#cluster = cluster;
     this.#operator = operator;
     this.bounds = computeBounds(cluster.stored.config);
+    this.startMs = cluster.time.nowMs;
+    this.traffic = new Traffic(cluster, this);
+    this.traffic.check();
+    cluster.onTopology = (config) => {
+      for (const [name, ms] of Object.entries(computeBounds(config)))
+        this.bounds[name] = Math.max(this.bounds[name], ms);
+    };
+  }
+
+  /** Whether a failure that all directors see has the same effect on each of them, and must move nothing. */
+  get areDirectorsAlike() {
+    const { directors, topology } = this.#cluster;
+    return (
+      !directors.some(({ setup }) => setup.hasStrictTracker || setup.withdraws) &&
+      !JSON.stringify(topology).includes('per_director')
+    );
   }
 
   /** @param innocent - `{promise, text}` for a change that must move nothing */
@@ -68,12 +97,16 @@ export class Promises {
       this.#mayMove()
     )
       this.recordChange();
-    for (const vip of cluster.vips.keys()) {
+    // The end of a trial is a change of the configuration like any other.
+    const hashes = cluster.directors.map(({ stored }) => stored.hash).join();
+    if (hashes !== (this.#hashes ?? hashes)) this.recordChange();
+    this.#hashes = hashes;
+    for (const vip of cluster.vips) {
       if (cluster.settings.kind !== 'bgp') this.#checkOneMaster(vip);
       if (cluster.settings.hasClients) this.#checkServed(vip);
       this.#checkMoves(vip);
-      if (cluster.settings.hasPools) this.#checkMembers(vip);
     }
+    this.traffic.check();
     for (const order of this.#operator.orders) if (!order.isEnding) this.#checkOrder(order);
     for (const [own, trial] of this.#operator.rollouts.trials) this.#checkTrial(own, trial);
     [this.#sinceMs, this.#nextSinceMs] = [this.#nextSinceMs, new Map()];
@@ -86,14 +119,14 @@ export class Promises {
       for (const other of masters.slice(index + 1))
         if (this.#cluster.exchanges(one, other))
           this.#limit(this.bounds.agreeMs, 1, `${one.name} and ${other.name} are both MASTER of ${vip}`);
-    const isFree = (own) => own.isRunning && !this.#operator.hasOrder('hold', own.name);
+    const isFree = (own) => own.isRunning && !this.#operator.hasOrder('hold', own.name) && !this.#mayBeInFault(own);
     if (masters.length === 0 && directors.some(isFree)) this.#limit(this.bounds.settleMs, 1, `${vip} has no MASTER`);
   }
 
   /** Without peer sync, a director cannot tell its own failure from one that all directors see. */
   #checkServed(vip) {
     const cluster = this.#cluster;
-    if (cluster.isServed(vip)) return;
+    if (cluster.isServed(vip) || cluster.directors.some((own) => this.#mayBeInFault(own))) return;
     const claimers = cluster.directors.filter((own) => cluster.claims(own, vip));
     const unable = claimers.filter((own) => cluster.reachesClients(own) && !this.#canServe(own, vip));
     const isFree = ({ name }) => !['hold', 'withdrawal'].some((kind) => this.#operator.hasOrder(kind, name));
@@ -102,6 +135,7 @@ export class Promises {
         own.isRunning &&
         this.#canServe(own, vip) &&
         isFree(own) &&
+        this.#isKnownToServe(own, vip) &&
         unable.every((other) => this.#cluster.exchanges(own, other)),
     );
     const isFrozen = claimers.some((own) => !own.isRunning);
@@ -110,23 +144,24 @@ export class Promises {
       this.#limit(this.bounds.settleMs, 2, `${vip} is not served, although ${able.name} could serve it`, quietMs);
   }
 
-  /** The members follow from what a director can see now, whatever it has seen before. Fail-open is the exception. */
-  #checkMembers(vip) {
+  /** A tracker that causes FAULT or changes the priority decides about the roles, as the topology asks. */
+  #mayBeInFault(own) {
     const cluster = this.#cluster;
-    const { orders } = this.#operator;
-    const knowsOrders = (own) => orders.values().every((order) => order.confirmed.has(own) && !order.isEnding);
-    for (const own of cluster.directors.filter((director) => director.isRunning && knowsOrders(director))) {
-      for (const { port, realservers, standbys, hasRole } of cluster.vips.get(vip)) {
-        const usable = realservers.filter(
-          (name) => cluster.works(own, name) && !this.#operator.hasOrder('drain', name),
-        );
-        const normal = usable.filter((name) => !standbys.includes(name));
-        const expected = (normal.length > 0 ? normal : usable).sort().join();
-        const found = cluster.listWeighted(own, vip, port).sort().join();
-        if (found !== expected && (hasRole || expected !== ''))
-          this.#limit(this.bounds.settleMs, 8, `${own.name} sends port ${port} to [${found}], not to [${expected}]`);
-      }
-    }
+    const { hasStrictTracker, hasTrackerTypo, services } = own.setup;
+    const isWell = ({ members }) => members.every((member) => cluster.passes(own, { ...member, hasRole: false }));
+    if (
+      hasStrictTracker &&
+      (hasTrackerTypo ||
+        cluster.getProxyState(own) !== 'up' ||
+        !services.every((service) => isWell(service) && this.#weigh(own, service) >= service.config.quorum.weight))
+    )
+      this.#strictMs.set(own, cluster.time.nowMs);
+    return cluster.time.nowMs - this.#strictMs.get(own) < this.bounds.knowMs;
+  }
+
+  /** With `only_when_master`, a BACKUP runs no checks. */
+  #isKnownToServe(own, vip) {
+    return this.#cluster.claims(own, vip) || !own.listServices(vip).some(({ config }) => config.onlyWhenMaster);
   }
 
   /** Whether the ARP caches decide: a MASTER hears no peer, so it cannot know that they point elsewhere. */
@@ -154,18 +189,19 @@ export class Promises {
       claimers.filter((own) => !before.includes(own)),
     ];
     const isBgp = cluster.settings.kind === 'bgp';
-    if (isBgp && cluster.settings.withdraws) this.#checkDeadSite(vip, added);
+    if (isBgp) this.#checkDeadSite(vip, added);
     const informed = isBgp ? unable.filter((own) => this.#hasHeard(own, able)) : [];
     if (gone.length + added.length === 0) return;
     const victim = (isBgp ? before.filter((own) => claimers.includes(own)) : gone).find((own) => able.includes(own));
     const takers = isBgp ? added.filter((own) => informed.includes(own)) : claimers;
-    if (victim !== undefined && takers.length > 0 && takers.every((own) => unable.includes(own)))
-      this.#break(3, `${takers[0].name} cannot serve ${vip}, but takes it from ${victim.name}`);
+    const isChosen = cluster.directors.filter((own) => this.#mayBeInFault(own)).length > 0;
+    if (!isChosen && victim !== undefined && takers.length > 0 && takers.every((own) => unable.includes(own)))
+      this.break(3, `${takers[0].name} cannot serve ${vip}, but takes it from ${victim.name}`);
     if (this.#mayMove()) return;
     const names = (list) => list.map(({ name }) => name).join(' and ') || 'no director';
     const move = `${vip} moves from ${names(before)} to ${names(claimers)}`;
     const cause = this.quietMs < this.bounds.settleMs ? this.#lastInnocent : undefined;
-    this.#break(
+    this.break(
       cause?.promise ?? 6,
       `${move} ${cause === undefined ? 'long after the last fault' : `after: ${cause.text}`}`,
     );
@@ -174,8 +210,8 @@ export class Promises {
   /** With `on_quorum_loss: withdraw`, a new route takes the clients from another site. */
   #checkDeadSite(vip, added) {
     for (const own of this.#cluster.directors) {
-      if (this.#hasFailed(own, vip) && added.includes(own))
-        this.#break(3, `${own.name} announces ${vip} again, although it cannot serve and should stay withdrawn`);
+      if (this.#hasFailed(own, vip) && own.setup.withdraws && added.includes(own))
+        this.break(3, `${own.name} announces ${vip} again, although it cannot serve and should stay withdrawn`);
     }
   }
 
@@ -195,16 +231,19 @@ export class Promises {
   #knowsFailure(own, vip) {
     const cluster = this.#cluster;
     if (!own.isRunning) return false;
-    const isEmpty = cluster.vips.get(vip).some(({ port }) => cluster.listWeighted(own, vip, port).length === 0);
+    const isEmpty = own
+      .listServices(vip)
+      .some((service) => !service.config.onlyWhenMaster && cluster.listServing(own, service).length === 0);
     const emptyMs = isEmpty ? this.#lasts(`${own.name} has no weights ${vip}`) : 0;
     return this.#hasFailed(own, vip) || emptyMs > 3_000;
   }
 
   /** Whether the proxy, or all realservers of a service, have refused the director for the detection time. A pause stops the checks. */
   #hasFailed(own, vip) {
-    const isDead = ({ realservers }) => !realservers.some((name) => this.#cluster.works(own, name));
+    const isDead = ({ config, members }) =>
+      !config.onlyWhenMaster && !members.some((member) => this.#cluster.passes(own, member));
     const causes = {
-      realservers: this.#cluster.vips.get(vip).some(isDead),
+      realservers: own.listServices(vip).some(isDead),
       proxy: this.#cluster.getProxyState(own) !== 'up',
     };
     const lasting = Object.keys(causes).filter(
@@ -216,18 +255,25 @@ export class Promises {
     return lasting.length > 0;
   }
 
-  #checkOrder({ kind, subject, confirmed }) {
+  #checkOrder(order) {
+    const { kind, subject, confirmed } = order;
     const cluster = this.#cluster;
-    const [vip] = cluster.vips.keys();
+    const [vip] = cluster.vips;
+    // A drain ends when its realserver leaves the topology for good.
+    order.isVoid ||= kind === 'drain' && cluster.directors.some((own) => !own.isOnTrial && !findName(own, subject));
+    if (order.isVoid) return;
     const isObeyed = {
-      drain: (own) => !cluster.listWeighted(own, vip, 80).includes(subject),
+      drain: (own) =>
+        !own.setup.services.some((service) =>
+          cluster.listServing(own, service).some(({ machine }) => machine === subject),
+        ),
       block: (own) => own.kernel.firewall.blocked.some((network) => network.startsWith(subject)),
       withdrawal: (own) => !cluster.claims(own, vip) && !cluster.listNextHops(vip).includes(own),
     }[kind];
     for (const own of cluster.directors) {
       if (isObeyed === undefined || !own.isRunning || isObeyed(own)) continue;
       const text = `${own.name} ignores the confirmed ${kind} of ${subject}`;
-      if (confirmed.has(own)) this.#break(5, text);
+      if (confirmed.has(own)) this.break(5, text);
       else if (kind !== 'withdrawal' && confirmed.values().some((other) => this.#cluster.exchanges(own, other)))
         this.#limit(this.bounds.agreeMs + 5_000, 5, text);
     }
@@ -236,30 +282,73 @@ export class Promises {
   #checkTrial(own, trial) {
     const cluster = this.#cluster;
     const hasIt = own.hasConfig(trial.hash);
-    // Going back is a change of the configuration like any other.
-    if (trial.wasSeen && !hasIt) this.recordChange();
-    trial.wasSeen = hasIt;
-    if (trial.confirmation === 'answered' && !hasIt) this.#break(7, `${own.name} has lost its confirmed configuration`);
+    if (trial.confirmation === 'answered' && !hasIt) this.break(7, `${own.name} has lost its confirmed configuration`);
+    trial.isDisturbed ||= this.faults.size > 1 || cluster.listingMs > 0;
+    if (!trial.isDisturbed && !trial.isJudged) this.#checkVerdict(own, trial);
     if (!hasIt || trial.confirmation !== undefined || !own.isRunning) return;
     if (this.#lasts(`${own.name} has a trial`) > REACTION_MS && cluster.time.nowMs - trial.aliveMs > TRIAL_LIMIT_MS)
-      this.#break(7, `${own.name} stays on an unconfirmed configuration`);
-    if (trial.hasTypo && trial.wasAble) this.#checkRefusals(own);
+      this.break(7, `${own.name} stays on an unconfirmed configuration`);
+    if (own.setup.hasCheckTypo && trial.wasAble) this.#checkRefusals(own, trial);
   }
 
-  #checkRefusals(own) {
+  /** Judges the end of a trial beside which nothing else has happened. */
+  #checkVerdict(own, trial) {
+    const { before, hash, confirmation, wasClean } = trial;
+    const undone = own.supervisor?.components.activeConfig.undone;
+    if (own.stored.hash === hash) trial.after = own.setup;
+    const { after } = trial;
+    if (after === undefined) return;
+    const listWorking = ({ services }) =>
+      services.flatMap(({ id, members }) =>
+        members
+          .filter((member) => member.weight > 0 && this.#cluster.passes(own, member))
+          .map(({ address }) => `${address} of ${id}`),
+      );
+    const listMistyped = ({ services }) =>
+      services.flatMap(({ id, members }) =>
+        members.flatMap(({ hasTypo, address }) => (hasTypo ? `${address} of ${id}` : [])),
+      );
+    if (confirmation === 'answered' && wasClean) {
+      trial.isJudged = true;
+      const lost = listMistyped(after).find((member) => listWorking(before).includes(member));
+      if (lost !== undefined || (after.hasTrackerTypo && !before.hasTrackerTypo && !after.hasWeights))
+        this.break(7, `${own.name} is confirmed with a typo in ${lost ? `a check of ${lost}` : 'a tracker'}`);
+    }
+    if (trial.isRepair && undone?.hash === hash && ['worse', 'fault', 'takeover'].includes(undone.cause))
+      this.break(7, `${own.name} undoes a repair: ${undone.reason}`);
+  }
+
+  #checkRefusals(own, { before }) {
     const cluster = this.#cluster;
-    for (const [vip, [{ port }]] of cluster.vips) {
-      const text = `${own.name} refuses the clients of ${vip} because of an unconfirmed configuration`;
-      const isEmpty = cluster.claims(own, vip) && cluster.listWeighted(own, vip, port).length === 0;
-      if (isEmpty && this.#canServe(own, vip) && this.#lasts(text) > REACTION_MS) this.#break(7, text);
+    for (const service of own.setup.services) {
+      const text = `${own.name} refuses the clients of ${service.id} because of an unconfirmed configuration`;
+      const old = before.services.find(({ id }) => id === service.id);
+      const isEmpty = cluster.claims(own, service.vip) && cluster.listServing(own, service).length === 0;
+      const hasFailed =
+        service.members.every((member) => !cluster.passes(own, member)) &&
+        service.members.some(({ hasTypo }) => hasTypo);
+      if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > REACTION_MS)
+        this.break(7, text);
     }
   }
 
   #canServe(own, vip) {
-    const isUsable = (name) => this.#cluster.works(own, name) && !this.#operator.hasOrder('drain', name);
-    const hasQuorum = ({ realservers }) => realservers.some(isUsable);
-    const hasProxy = this.#cluster.getProxyState(own) === 'up';
-    return hasProxy && this.#cluster.reachesClients(own) && this.#cluster.vips.get(vip).every(hasQuorum);
+    const { vips, hasTrackerTypo } = own.setup;
+    const hasProxy = this.#cluster.getProxyState(own) === 'up' && !hasTrackerTypo;
+    const hasQuorums = own.listServices(vip).every((service) => this.#hasQuorum(own, service));
+    return hasProxy && hasQuorums && vips.includes(vip) && this.#cluster.reachesClients(own);
+  }
+
+  #hasQuorum(own, service) {
+    const { weight, hysteresis } = service.config.quorum;
+    return this.#weigh(own, service) >= weight + hysteresis;
+  }
+
+  /** Returns the total weight of the realservers that could serve. */
+  #weigh(own, { members }) {
+    const isDrained = ({ machine, name }) => this.#operator.hasOrder('drain', machine) || own.isDrained(name);
+    const isUsable = (member) => this.#cluster.passes(own, member) && !isDrained(member);
+    return members.reduce((sum, member) => sum + (isUsable(member) ? member.weight : 0), 0);
   }
 
   /** Returns for how long this has been called at every tick with the same name. */
@@ -273,10 +362,10 @@ export class Promises {
   /** A time bound starts again with each fault. */
   #limit(boundMs, promise, text, quietMs = this.quietMs) {
     if (Math.min(this.#lasts(text), quietMs) > boundMs)
-      this.#break(promise, `${text}, for more than ${boundMs / 1_000} s`);
+      this.break(promise, `${text}, for more than ${boundMs / 1_000} s`);
   }
 
-  #break(promise, text) {
+  break(promise, text) {
     this.broken ??= { promise, text, atMs: this.#cluster.time.nowMs };
   }
 }

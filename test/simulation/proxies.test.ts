@@ -8,7 +8,7 @@ async function play(settings, ...faults) {
   let before: string | undefined;
   const story = { settings: { hasProxy: true, hasServices: false, ...settings }, faults };
   const { broken, text } = await playStory(story, (cluster) => {
-    const [vip] = cluster.vips.keys();
+    const [vip] = cluster.vips;
     const names = cluster.directors.flatMap((own) => (cluster.claims(own, vip) ? own.name : [])).join(' ');
     if (names !== (before ?? names)) moves.push([cluster.time.nowMs / 1_000 - 10, names]);
     before = names;

@@ -21,5 +21,5 @@ it(`keeps the promises in ${EPISODES} episodes`, { timeout: TIMEOUT_MS }, async 
       timeout: TIMEOUT_MS,
     });
   });
-  for (const { all } of await Promise.all(searches)) expect(all).toBe(`${count} episodes, 0 failed`);
+  for (const { all, stdout } of await Promise.all(searches)) expect(stdout, all).toBe(`${count} episodes, 0 failed`);
 });

@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { Cluster } from './cluster.ts';
+import { anyEdits } from './edits.ts';
 import { anyFaults, FAULTS } from './faults.ts';
 import { Operator } from './operator.ts';
 import { Promises } from './promises.ts';
@@ -18,7 +19,7 @@ const oneIn = (count) => fc.integer({ min: 1, max: count }).map((value) => value
 
 const anySettings = fc.record({
   kind: fc.constantFrom('vrrp', 'bgp', 'sync-group', 'vrrp', 'bgp', 'two-instances'),
-  directors: fc.constantFrom(2, 2, 2, 2, 3, 3, 4),
+  directors: fc.constantFrom(2, 2, 2, 2, 2, 1, 1, 3, 3, 4),
   preempts: oneIn(2),
   failsOpen: oneIn(2).map((isOff) => !isOff),
   withdraws: oneIn(2),
@@ -26,6 +27,8 @@ const anySettings = fc.record({
   hasFastChecks: oneIn(3).map((isDefault) => !isDefault),
   hasClients: oneIn(6).map((isIdle) => !isIdle),
   hasLargeTable: oneIn(8),
+  hasIpv6: oneIn(5),
+  edits: anyEdits(12, 2),
 });
 
 const anyStoryWith = (purpose) =>
@@ -36,8 +39,8 @@ const anyStoryWith = (purpose) =>
   });
 
 export const anyStory = fc.oneof(
-  { weight: 6, arbitrary: anyStoryWith({}) },
-  { weight: 2, arbitrary: anyStoryWith({ hasPools: true }) },
+  { weight: 5, arbitrary: anyStoryWith({}) },
+  { weight: 4, arbitrary: anyStoryWith({ hasPools: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true, hasServices: false }) },
 );
@@ -63,14 +66,19 @@ export async function playStory({ settings, faults, seed = 1 }, observe = (_clus
     promises.check();
     observe(cluster);
   };
-  const isOver = () => stage.unfinished === 0 && promises.quietMs > promises.bounds.settleMs + WATCH_MS;
+  const isOver = () =>
+    stage.unfinished === 0 && promises.quietMs > promises.bounds.settleMs + WATCH_MS && promises.traffic.isSettled;
   while (promises.broken === undefined && !isOver()) {
     if (cluster.time.nowMs > 1_000_000) throw new Error('the story does not end');
     await cluster.run(STEP_S);
   }
   const { broken } = promises;
   const ending = broken ? [`${broken.atMs / 1_000} s: promise ${broken.promise} is broken: ${broken.text}`] : [];
-  return { cluster, broken, text: [describeSettings(cluster.settings), ...lines, ...ending].join('\n') };
+  return {
+    cluster,
+    broken,
+    text: [describeSettings(cluster.settings), ...cluster.edits, ...lines, ...ending].join('\n'),
+  };
 }
 
 function schedule(stage, fault) {
@@ -80,26 +88,27 @@ function schedule(stage, fault) {
   const given = { ...fault, cluster, operator, promises, own };
   const [text, forS] = [describe(given), Math.min(fault.forS, maxS)];
   const innocent = isHarmless || isShared ? { promise: isShared ? 4 : 5, text } : undefined;
-  const mayWithdraw = cluster.settings.kind === 'bgp' && cluster.settings.withdraws;
   const record = (word) => {
     cluster.log(`${word}: ${text}`);
     // Beside a fault of one director, a shared one can decide which of them is better.
-    const isAlone = isHarmless || (!mayWithdraw && !stage.hasLocalFault);
+    const isAlone = isHarmless || (!stage.hasLocalFault && promises.areDirectorsAlike);
     promises.recordChange(isAlone ? innocent : undefined);
     if (innocent === undefined) stage.hasLocalFault = true;
   };
   cluster.time.after(fault.atS * 1_000, async () => {
     record('BEGINS');
+    promises.faults.add(fault);
     const end = begin(given);
     await cluster.time.sleep(forS * 1_000);
     record('ENDS');
     await end();
+    promises.faults.delete(fault);
     stage.unfinished--;
   });
   return `${START_S + fault.atS} s to ${START_S + fault.atS + forS} s: ${text}`;
 }
 
-function describeSettings({ kind, directors, ...flags }) {
+function describeSettings({ kind, directors, edits: _edits, ...flags }) {
   const unused = kind === 'bgp' ? ['preempts', 'usesMulticast'] : ['withdraws'];
   const set = Object.keys(flags).filter((name) => flags[name] && !unused.includes(name));
   return `${directors} directors, ${kind} (${set.join(', ')})`;

@@ -1,5 +1,6 @@
-/** Writes the topology of a simulated cluster, and reads it with the real loader. */
+/** Writes the outline of a simulated cluster's topology, to which edits.ts adds the other keys. */
 import { storedConfig } from '../agent/stored-config-fixture.ts';
+import { GATEWAY, MACHINES, ROLE_PORT, ROUTED_VIP, ROUTED_VIP6, SECOND_VIP, VIP, VIP6 } from './site.ts';
 
 export const DEFAULT_SETTINGS = {
   /** `vrrp`, `two-instances`, `sync-group` or `bgp`. */
@@ -19,66 +20,67 @@ export const DEFAULT_SETTINGS = {
   hasServices: true,
   /** Whether web3 is a standby of `web`, and `api` follows a role that api1 and web3 can have. */
   hasPools: false,
+  /** Whether `web` has an IPv6 VIP and IPv6 realservers. */
+  hasIpv6: false,
+  /** See `editTopology`. */
+  edits: [],
 };
 
-export const REALSERVERS = { web1: '10.9.1.21', web2: '10.9.1.22', web3: '10.9.1.23', api1: '10.9.1.24' };
-export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
-
-export const [CLOSED_PORT, ROLE_PORT] = [8_080, 8_008];
-
-const loaded = new Map();
-
-/** Generation 1 has VRID 51. Each later one has another weight for web1, and the given VRID. */
-export function loadConfig(settings, generation = 1, vrid = 51, hasTypo = false) {
-  const text = JSON.stringify(buildTopology(settings, generation, vrid, hasTypo));
-  const hash = `hash-${generation}${hasTypo ? '-typo' : ''}`;
-  if (!loaded.has(text)) loaded.set(text, storedConfig(text, { generation, hash }));
-  return loaded.get(text);
+/** @throws Error if the topology is invalid */
+export function loadConfig(topology, generation = 1, hash = `hash-${generation}`) {
+  return storedConfig(JSON.stringify(topology), { generation, hash });
 }
 
-function buildTopology(settings, generation, vrid, hasTypo) {
-  const { kind, directors, failsOpen, hasFastChecks, hasProxy, hasServices, hasPools } = settings;
+export function buildTopology(settings) {
+  const { kind, directors, failsOpen, hasFastChecks, hasProxy, hasServices, hasPools, hasIpv6 } = settings;
   const numbers = Array.from({ length: directors }, (_, index) => index + 1);
-  const [isNat, vip] = [kind === 'sync-group', kind === 'bgp' ? ROUTED_VIP : VIP];
-  const service = {
-    mode: isNat ? 'nat' : 'dr',
-    checks: [{ tcp: hasTypo ? CLOSED_PORT : 80 }],
+  const isNat = kind === 'sync-group';
+  const [vip, vip6] = kind === 'bgp' ? [ROUTED_VIP, ROUTED_VIP6] : [VIP, VIP6];
+  const toService = (listen, ...names) => ({
+    listen: [listen],
+    mode: isNat && !listen.startsWith('[') ? 'nat' : 'dr',
+    realservers: names.map((name) => ({ name })),
+    checks: [{ tcp: 80 }],
     ...(!failsOpen && { fail_open: false }),
-  };
-  const realservers = Object.entries(REALSERVERS).map(([name, rip]) => [
-    name,
-    { rip, weight: name === 'web1' ? generation : 1, ...(isNat && { gateway: GATEWAY }) },
-  ]);
+  });
+  const toRealserver = (name) => ({
+    rip: MACHINES[name].slice(0, hasIpv6 ? 2 : 1),
+    ...(isNat && { gateway: GATEWAY }),
+  });
+  const toDip = (n) => ({
+    eth1: [`10.9.0.${n}`, ...(hasIpv6 ? [`fd09::${n}`] : [])],
+    eth2: [`10.9.1.${n}`, ...(hasIpv6 ? [`fd09:1::${n}`] : [])],
+  });
   const services = {
-    web: { ...service, listen: `${vip}:80`, realservers: ['web1', 'web2', 'web3'] },
-    api: { ...service, listen: `${kind === 'two-instances' ? SECOND_VIP : vip}:81`, realservers: ['api1'] },
+    web: toService(hasIpv6 ? `[${vip6}]:80` : `${vip}:80`, 'web1', 'web2', 'web3'),
+    api: toService(`${kind === 'two-instances' ? SECOND_VIP : vip}:81`, 'api1'),
   };
   if (hasPools) addRolesAndStandbys(services);
-  return {
-    cluster: 'test',
-    directors: Object.fromEntries(
-      numbers.map((n) => [`lb${n}`, { dip: { eth1: `10.9.0.${n}`, eth2: `10.9.1.${n}` } }]),
-    ),
-    realservers: Object.fromEntries(realservers),
-    ...(hasFastChecks && {
-      check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms', suspect: true },
+  // The copy separates the objects that several places share, so that an edit changes only one of them.
+  return JSON.parse(
+    JSON.stringify({
+      cluster: 'test',
+      directors: Object.fromEntries(numbers.map((n) => [`lb${n}`, { dip: toDip(n) }])),
+      realservers: Object.fromEntries(['web1', 'web2', 'web3', 'api1'].map((name) => [name, toRealserver(name)])),
+      ...(hasFastChecks && {
+        check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms', suspect: true },
+      }),
+      ...(hasServices && { services }),
+      ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] }, helper: { run: ['/ask-helper'] } } }),
+      ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers)),
     }),
-    ...(hasServices && { services }),
-    ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] } } }),
-    ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers, vrid)),
-  };
+  );
 }
 
-/** Flap damping is off, because it gives directors that saw different failures different check results for minutes. */
 function addRolesAndStandbys({ web, api }) {
-  const checks = web.checks.map((check) => ({ ...check, flap_damping: false }));
-  const realservers = ['web1', 'web2', { name: 'web3', standby: true }];
-  Object.assign(web, { checks, realservers, fail_back: { after: '10s', connections: 'reset' } });
-  const role = { tcp: ROLE_PORT, role: true };
-  Object.assign(api, { checks: [...checks, role], realservers: ['api1', 'web3'], on_fail: { action: 'reset' } });
+  web.realservers[2].standby = true;
+  web.fail_back = { after: '10s', connections: 'reset' };
+  api.realservers.push({ name: 'web3' });
+  api.checks.push({ tcp: ROLE_PORT, role: true });
+  api.on_fail = { action: 'reset' };
 }
 
-function buildVrrp({ kind, preempts, usesMulticast, hasProxy }, numbers, vrid) {
+function buildVrrp({ kind, preempts, usesMulticast, hasProxy, hasIpv6 }, numbers) {
   const watched = [{ name: 'proxy', on_fail: 'hand_over' }];
   const prefer = numbers.map((number) => `lb${number}`);
   const shared = {
@@ -87,17 +89,22 @@ function buildVrrp({ kind, preempts, usesMulticast, hasProxy }, numbers, vrid) {
     ...(usesMulticast && { transport: 'multicast' }),
     ...(hasProxy && { track: { scripts: watched, processes: watched } }),
   };
-  const vrrp = { public: { ...shared, vrid, vips: [VIP] } };
+  const vrrp = { public: { ...shared, vrid: 51, vips: [VIP], ...(hasIpv6 && { extra_vips: [VIP6] }) } };
   if (kind === 'two-instances') vrrp.second = { ...shared, vrid: 50, vips: [SECOND_VIP], prefer: prefer.toReversed() };
   if (kind !== 'sync-group') return { vrrp };
   vrrp.gateway = { ...shared, vrid: 50, interface: 'eth2', vips: [GATEWAY] };
-  return { vrrp, sync_groups: { both: ['public', 'gateway'] } };
+  return { vrrp, sync_groups: { both: { members: ['public', 'gateway'] } } };
 }
 
-function buildBgp({ withdraws, hasProxy }) {
-  const track = { scripts: ['proxy'], processes: ['proxy'] };
-  const announce = {
-    public: { vips: [ROUTED_VIP], ...(withdraws && { on_quorum_loss: 'withdraw' }), ...(hasProxy && { track }) },
+function buildBgp({ withdraws, hasProxy, hasIpv6 }) {
+  const own = {
+    vips: [ROUTED_VIP, ...(hasIpv6 ? [ROUTED_VIP6] : [])],
+    ...(withdraws && { on_quorum_loss: 'withdraw' }),
+    ...(hasProxy && { track: { scripts: ['proxy'], processes: [{ name: 'proxy' }] } }),
   };
-  return { bgp: { asn: 64_513, peers: { router: { address: '10.9.0.254', asn: 64_512 } }, announce } };
+  const peers = {
+    router: { address: '10.9.0.254', asn: 64_512 },
+    ...(hasIpv6 && { router6: { address: 'fd09::254', asn: 64_512 } }),
+  };
+  return { bgp: { asn: 64_513, peers, announce: { public: own } } };
 }

@@ -1,7 +1,19 @@
 /** Tests how whole agents end a trial, with the default timers. */
 import { describe, expect, it } from 'vitest';
+import { editTopology, makeTypo } from './edits.ts';
+import { newWeight } from './rollout.ts';
+import { ROUTED_VIP, VIP } from './site.ts';
 import { playStory, startCluster } from './story.ts';
-import { loadConfig, ROUTED_VIP, VIP } from './topology.ts';
+import { loadConfig } from './topology.ts';
+
+/** Each generation has another weight. */
+function loadGeneration({ topology }, generation, hasTypo) {
+  const { tree } = editTopology(topology, [
+    ...Array(generation - 1).fill(newWeight),
+    ...(hasTypo ? [makeTypo(0)] : []),
+  ]);
+  return loadConfig(tree, generation, `hash-${generation}${hasTypo ? '-typo' : ''}`);
+}
 
 async function start(settings = {}) {
   const cluster = await startCluster({ failsOpen: false, ...settings });
@@ -19,11 +31,11 @@ async function start(settings = {}) {
     director,
     { hasTypo = false, generation = 2, path = '/v1/config/trial', edit = (config) => config } = {},
   ) => {
-    const stored = loadConfig(cluster.settings, generation, 51, hasTypo);
+    const stored = loadGeneration(cluster, generation, hasTypo);
     return ask(director, path, { ...stored, config: edit(structuredClone(stored.config)), self: director.name }, 'PUT');
   };
   const [lb1, lb2] = cluster.directors;
-  return { cluster, lb1, lb2, ask, put, unservedMs, listWeighted: (own) => cluster.listWeighted(own, vip, 80).sort() };
+  return { cluster, lb1, lb2, ask, put, unservedMs, listWeighted: (own) => cluster.listWeighted(own, 80).sort() };
 }
 
 const read = ({ supervisor }) => supervisor.state();
@@ -107,10 +119,7 @@ describe('a typo on the BACKUP', () => {
     const { cluster, lb2, listWeighted } = await start();
     lb2.kill('supervisor');
     lb2.fs.renameSync('/state/config.json', '/state/confirmed.json');
-    lb2.fs.writeFileSync(
-      '/state/config.json',
-      JSON.stringify({ ...loadConfig(cluster.settings, 2, 51, true), self: 'lb2' }),
-    );
+    lb2.fs.writeFileSync('/state/config.json', JSON.stringify({ ...loadGeneration(cluster, 2, true), self: 'lb2' }));
     lb2.fs.writeFileSync('/run/trial', '');
     lb2.start('supervisor');
     await cluster.run(44);

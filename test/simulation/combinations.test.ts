@@ -1,0 +1,176 @@
+/** Plays stories in which two features meet. Each one has broken a promise. */
+import { describe, expect, it } from 'vitest';
+import { CLOSED_PORT, MACHINES, ROLE_PORT, TYPO, VIP } from './site.ts';
+import { playStory } from './story.ts';
+
+/** Returns the log. */
+async function play(settings, ...faults) {
+  const { broken, text, cluster } = await playStory({ settings, faults });
+  expect(broken, text).toBeUndefined();
+  return cluster.lines.join('\n');
+}
+
+const WEBS = ['web1', 'web2', 'web3'];
+const setWeb = (keys) => (tree) => Object.assign(tree.services.web, keys);
+const reverse = ({ services }) => services.web.realservers.reverse();
+const outage = (atS, forS, ...realservers) => ({ type: 'outage', atS, forS, realservers });
+const restart = (atS) => ({ type: 'restart', director: 1, atS, forS: 1 });
+const drain = (realserver, atS, forS) => ({ type: 'drain', realserver, atS, forS });
+/** `mistake` is in the first run only. */
+const trial = (edit, more) => ({ type: 'trial', atS: 1, forS: 70, requests: 20, edits: edit ? [edit] : [], ...more });
+const breakRole = ({ services }) => Object.assign(services.api.checks[1], { tcp: CLOSED_PORT });
+
+describe('the state of a realserver', () => {
+  it.each([
+    ['a dead one', { edits: [reverse] }, outage(0, 60, 'web1')],
+    ['a replica and a standby', { hasPools: true, edits: [reverse] }],
+  ])('stays its own across a restart, beside %s', (_what, settings, ...faults) =>
+    play({ kind: 'bgp', ...settings }, restart(20), ...faults),
+  );
+
+  it('does not go to a new replica with a lower address', () => {
+    const add = ({ realservers, services }) => {
+      realservers.low = { rip: [MACHINES.low[0]] };
+      services.api.realservers.push({ name: 'low' });
+    };
+    return play(
+      { kind: 'bgp', hasPools: true, edits: [({ services }) => services.api.realservers.reverse()] },
+      trial(add),
+    );
+  });
+
+  it('does not go to another host that gets its name', () =>
+    play(
+      { hasPools: true },
+      trial(({ realservers }) => Object.assign(realservers.api1, { rip: [MACHINES.high[0]] })),
+    ));
+
+  it('keeps a drain whose name a trial has reused until a restart', () => {
+    const mistake = ({ realservers, services }) => {
+      realservers.web1 = realservers.web2;
+      delete realservers.web2;
+      services.web.realservers.splice(1, 1);
+    };
+    return play({ directors: 1 }, drain('web1', 0, 60), trial(null, { mistake, requests: 1 }), restart(5));
+  });
+
+  it('gives a standby no role that it has not shown', () => {
+    const addRole = ({ services }) => services.web.checks.push({ tcp: ROLE_PORT, role: true, warmup: '10s' });
+    return play({ directors: 1, hasPools: true }, trial(addRole, { requests: 1 }), drain('web1', 1.5, 9), {
+      ...drain('web1', 1.5, 9),
+      realserver: 'web2',
+    });
+  });
+
+  it('does not come from the fail-open of another service after a restart', () => {
+    const edit = ({ services }) => {
+      services.more = { ...services.web, listen: [`${VIP}:82`] };
+      services.web = { ...services.web, sorry: { address: MACHINES.sorry[0], quiesce: true } };
+    };
+    return play({ directors: 1, edits: [edit] }, outage(0, 60, ...WEBS), restart(30));
+  });
+
+  it.each(['dr', 'tun'])('does not come from a sorry server on its host, with the mode %s', (mode) => {
+    const sorry = { address: MACHINES.web3[0], mode, checks: [{ file: '/up', warmup: '30s' }] };
+    return play({ directors: 1, hasFastChecks: true, edits: [setWeb({ sorry })] }, outage(0, 60, ...WEBS), restart(40));
+  });
+
+  it('lets a standby replace the sorry server while a repaired check of the others is coming up', () => {
+    const mistake = ({ services }) => Object.assign(services.web.checks[0], { tcp: CLOSED_PORT });
+    const apply = { type: 'apply', atS: 0, forS: 12, count: 1, edits: [], mistake };
+    return play({ kind: 'bgp', hasFastChecks: true, hasPools: true, edits: [setWeb({ sorry: 'local' })] }, apply);
+  });
+
+  it('keeps its finished slow start when a trial that began in an outage is undone', () =>
+    play(
+      { failsOpen: false, edits: [setWeb({ slow_start: '10s' })] },
+      outage(0, 15, ...WEBS),
+      trial(null, { atS: 14, forS: 40, requests: 1 }),
+    ));
+});
+
+it.each([
+  ['sh', 'reset'],
+  ['mh', 'reset'],
+  ['sh', 'remove'],
+  ['dh', 'remove'],
+])('gives all directors the same %s table after one has seen a failure with on_fail: %s', async (scheduler, action) => {
+  const refusal = { type: 'refusal', director: 1, atS: 0, forS: 15, realservers: ['web1'] };
+  await play({ edits: [setWeb({ scheduler, on_fail: { action } })] }, refusal);
+});
+
+describe('a reset', () => {
+  const resets = [setWeb({ on_fail: { action: 'reset' } })];
+
+  it('waits while fail-open may start', async () => {
+    const log = await play({ edits: resets }, { type: 'page', atS: 0, forS: 30, realservers: WEBS });
+    expect(log).toContain('web entered fail-open');
+    expect(log).not.toContain('reset the connections');
+  });
+
+  it('follows the failure of one realserver within a second', async () => {
+    const log = await play({ directors: 1, edits: resets }, outage(0, 30, 'web1'));
+    const [downS, resetS] = ['web1 is down', 'reset the connections'].map((text) =>
+      Number(log.match(`([\\d.]+) .*${text}`)[1]),
+    );
+    expect(resetS - downS).toBeLessThan(1);
+  });
+
+  it('does not come from a role check on trial', async () => {
+    expect(await play({ directors: 1, hasPools: true }, trial(null, { mistake: breakRole }))).not.toContain(
+      'reset the connections',
+    );
+  });
+
+  it('comes from a changed role check once that is confirmed', async () => {
+    const slower = ({ services }) => Object.assign(services.api.checks[1], { timeout: '2s' });
+    const log = await play({ hasPools: true }, trial(slower), {
+      type: 'switchover',
+      atS: 40,
+      forS: 20,
+      primary: 'web3',
+    });
+    expect(log).toMatch(/lb1 .*is confirmed[\s\S]*lb1 .*reset the connections to 10.9.1.24/);
+  });
+
+  it('does not come from the drain of a standby that waits for the fail-back', async () => {
+    const log = await play({ hasPools: true }, outage(0, 15, 'web1', 'web2'), drain('web3', 24, 200));
+    expect(log.slice(0, log.indexOf('ENDS: web3 is drained'))).not.toContain('reset the connections');
+  });
+});
+
+describe('a trial', () => {
+  it.each(['vrrp', 'bgp'])('waits for the result of a changed script, with %s', async (kind) => {
+    const edits = [({ scripts }) => Object.assign(scripts.proxy, { interval: '10s' })];
+    const log = await play(
+      { kind, hasProxy: true, edits },
+      trial(null, { mistake: ({ scripts }) => scripts.proxy.run.push(TYPO) }),
+    );
+    expect(log).not.toContain('generation 2 is confirmed');
+  });
+
+  it('is undone at once if its role check refuses the clients', async () => {
+    const log = await play({ directors: 1, hasPools: true }, trial(null, { mistake: breakRole, requests: 1 }));
+    expect(log).toContain('service api lost its quorum (api1 does not have the role: connection refused)');
+  });
+
+  it.each(
+    [{ tcp: CLOSED_PORT }, { tcp: CLOSED_PORT, role: true }].flatMap((check) => [1, 2].map((count) => [check, count])),
+  )('fails if the check %j sends all traffic to the standby, with %i directors', async (check, directors) => {
+    const edits = [({ services }) => services.web.realservers.splice(1, 1)];
+    const mistake = ({ services }) => Object.assign(services.web.realservers[0], { checks: [check] });
+    expect(await play({ directors, hasPools: true, edits }, trial(null, { mistake }))).not.toContain(
+      'generation 2 is confirmed',
+    );
+  });
+
+  it.each(['vrrp', 'bgp'])('that repairs a tracker on a director survives the takeover, with %s', async (kind) => {
+    const mistake = ({ scripts }) => scripts.proxy.run.push(TYPO);
+    const edits = [({ check_defaults: defaults }) => Object.assign(defaults, { interval: '5s' })];
+    const log = await play(
+      { kind, hasProxy: true, hasFastChecks: true, edits },
+      { type: 'apply', atS: 0, forS: 30, count: 2, edits: [], mistake },
+    );
+    expect(log).not.toContain('was undone');
+  });
+});

@@ -1,0 +1,60 @@
+/** An IPVS table with sessions. They survive the deletion of their destination, until the kernel flushes them. */
+import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
+import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
+
+export const EXPIRE_NODEST_CONN = 'net.ipv4.vs.expire_nodest_conn';
+
+export class IpvsWithSessions extends FakeIpvs {
+  /** Called after each batch of changes. */
+  onChange = () => {};
+  /** Called with the service's key and the destination whose sessions have ended. */
+  onFlush = (_service, _destination) => {};
+  readonly #sysctls;
+  /** The deleted destinations that have sessions. */
+  readonly #trash = new Map();
+
+  constructor(sysctls) {
+    super();
+    this.#sysctls = sysctls;
+    sysctls.values.set(EXPIRE_NODEST_CONN, '0');
+  }
+
+  override async apply(changes) {
+    const results = changes.map((change) => this.#applyOne(change));
+    this.onChange();
+    return (await Promise.all(results)).flat();
+  }
+
+  countProbe(mark) {
+    for (const { service, destinations } of this.entries.filter((entry) => entry.service.id.mark === mark))
+      this.setCounters(serviceKey(service.id), destinationKey(destinations[0].destination), { inactive: 1 });
+  }
+
+  /** Returns the destinations of a service, or undefined if the table lacks it. */
+  list(service) {
+    if (this.#listed !== this.entries) {
+      this.#listed = this.entries;
+      this.#byKey = new Map(this.entries.map((entry) => [serviceKey(entry.service.id), entry.destinations]));
+    }
+    return this.#byKey.get(service);
+  }
+
+  #listed;
+  #byKey;
+
+  #applyOne(change) {
+    if (change.op !== 'new-destination' && change.op !== 'delete-destination') return super.apply([change]);
+    const [service, key] = [serviceKey(change.id), destinationKey(change.destination)];
+    const found = this.list(service)?.find(({ destination }) => destinationKey(destination) === key);
+    const result = super.apply([change]);
+    if (change.op === 'new-destination') {
+      if (this.#trash.delete(`${service} ${key}`)) this.setCounters(service, key, { active: 1 });
+      return result;
+    }
+    if (found?.active > 0) this.#trash.set(`${service} ${key}`, [service, found.destination]);
+    if (this.#sysctls.read(EXPIRE_NODEST_CONN) !== '1') return result;
+    for (const flushed of this.#trash.values()) this.onFlush(...flushed);
+    this.#trash.clear();
+    return result;
+  }
+}
