@@ -38,9 +38,17 @@ export function recoverEntries<T>({ name, schema, entryDepth }: StateFormat<T>, 
   let rest = content;
   for (let mismatch = findMismatch(schema, rest); mismatch !== undefined; mismatch = findMismatch(schema, rest)) {
     if (mismatch.path.length < entryDepth) return { value: undefined, problem };
-    rest = withoutEntry(rest, mismatch.path.slice(0, entryDepth));
+    // A required entry cannot be left out, so the mapping that lacks it goes instead.
+    const path = findExistingPart(rest, mismatch.path.slice(0, entryDepth));
+    if (path.length === 0) return { value: undefined, problem };
+    rest = withoutEntry(rest, path);
   }
   return { value: rest as T, problem };
+}
+
+function findExistingPart(container: unknown, [key, ...rest]: readonly PropertyKey[]): PropertyKey[] {
+  if (key === undefined || !Object.hasOwn(container as Fields, key)) return [];
+  return [key, ...findExistingPart((container as Fields)[key], rest)];
 }
 
 function withoutEntry(container: unknown, [key = '', ...rest]: readonly PropertyKey[]): unknown {

@@ -121,6 +121,13 @@ describe('an invalid entry', () => {
     expect(codes()).toEqual(['override.read_failed']);
   });
 
+  it.each(['pending', 'displaced'])('of `%s` in names.json leaves the drains and the history', (field) => {
+    const history = [{ hashes: ['a'], realservers: {}, services: {} }];
+    write('overrides.json', [drain('web1')]);
+    write('names.json', { history, [field]: { hashes: [], removals: [], overrides: [null] } });
+    expect(openOverrides()).toMatchObject({ all: [drain('web1')], knownConfigs: ['a'] });
+  });
+
   it('does not discard the other entries of a map', () => {
     const entry = { state: 'UP', left: [] };
     const original = write('notified.json', { schema: 2, a: entry, b: { state: 'NEWER', left: [] } });
