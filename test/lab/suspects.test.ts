@@ -139,7 +139,8 @@ describe('slow start at weight 1', () => {
     await eventually(
       () => sh(lab(), 'lb1', `ipvsadm -Ln -t ${VIP}:80`),
       (table) => new RegExp(`${front('web3')}:80 +Route +${full} `).test(table),
-      60_000,
+      // With wlc, the weight stays lower until the others' closed connections have expired.
+      200_000,
     );
     await expectExit(0, 'doctor');
   });
@@ -152,7 +153,6 @@ describe('slow start at weight 1', () => {
     const kinds = {
       default: {},
       wrr: { scheduler: 'wrr' },
-      twos: { scheduler: 'twos' },
       sh: hashing('sh'),
       mh: hashing('mh'),
     };

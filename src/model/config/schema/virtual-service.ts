@@ -255,7 +255,7 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
   slow_start: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',
-    'The duration of slow start. When a realserver starts to serve, its share of the connections rises gradually during this time. With the schedulers wlc, wrr and twos, that works at any weight. A weight set by an operator applies immediately.',
+    'The duration of slow start. When a realserver starts to serve, its share of the connections rises gradually during this time. With the schedulers wlc and wrr, that works at any weight. A weight set by an operator applies immediately.',
     'Slow start is off by default, because most applications can handle full load immediately.',
     '30s',
   ).storedAs('slowStartMs', LATER),

@@ -13,6 +13,7 @@ const RAMP_OBSTACLES: Partial<Record<SchedulerName, string>> = {
   ovf: 'fills the realserver with the highest weight first',
   sed: 'sends short connections to the highest weight',
   nq: 'sends short connections to the first idle realserver, whatever its weight',
+  twos: 'gives up to twice its share to a realserver that has no closed connections',
   lblc: KEEPS_VIP,
   lblcr: KEEPS_VIP,
 };

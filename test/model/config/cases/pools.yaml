@@ -167,6 +167,7 @@ services:
   heavy: { listen: 10.0.0.9:99, mode: dr, scheduler: mh, slow_start: 30s, realservers: [web2] }
 #! 8:69: warning: services.sed.slow_start: `slow_start` is not gradual, because scheduler sed sends short connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 9:67: warning: services.nq.slow_start: `slow_start` is not gradual, because scheduler nq sends short connections to the first idle realserver, whatever its weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 10:71: warning: services.twos.slow_start: `slow_start` is not gradual, because scheduler twos gives up to twice its share to a realserver that has no closed connections (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 11:67: warning: services.rr.slow_start: `slow_start` has no effect, because scheduler rr treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 12:67: warning: services.lc.slow_start: `slow_start` has no effect, because scheduler lc treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 13:67: warning: services.dh.slow_start: `slow_start` has no effect, because scheduler dh treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
