@@ -75,8 +75,9 @@ function sum(bytes: Buffer): number {
 async function electMaster(overrides: Partial<InstanceConfig>): Promise<{ a: VrrpAgent; b: VrrpAgent }> {
   const config = configuration([instance({ advertIntervalMs: INTERVAL, ...overrides })]);
   const a = await new VrrpAgent(lan, 'a', config).start().connect();
-  const b = await new VrrpAgent(lan, 'b', config).start().connect();
+  // On a busy machine, b could otherwise win the first election.
   await a.waitForState('MASTER');
+  const b = await new VrrpAgent(lan, 'b', config).start().connect();
   await b.waitForState('BACKUP');
   await waitUntil('b receives advertisements from a', () => (b.instance()?.advertsReceived ?? 0) > 4);
   return { a, b };
