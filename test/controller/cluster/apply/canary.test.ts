@@ -72,6 +72,25 @@ describe('a change that breaks a check', () => {
     expect(await cluster.pendingChanges(loadConfig())).toEqual([]);
   });
 
+  it('is undone if a denied role sends all traffic to the standby', async () => {
+    const withStandby = (checks) =>
+      SHOP.replace('[web1, web2]', `[{ name: web1, checks: [${checks}] }, { name: web2, standby: true }]`);
+    const { lb2, apply } = await startCluster(withStandby(''));
+    const report = lb2.onConfig;
+    lb2.onConfig = (config) => {
+      report(config);
+      if (!JSON.stringify(config).includes('"role"')) return;
+      const denied = { ...lb2.state.checks[0], role: true, verdict: 'no-role', lastError: 'connection refused' };
+      const standbys = { realservers: ['web2'], since: 1, failBackAt: null, waiting: [] };
+      const quorum = { state: 'up', since: 1, alive: 1, undecided: 0, needed: 1, hysteresis: 0 };
+      const policy = { name: 'http', quorum, standbys, sorry: null, failOpen: null, rising: [] };
+      lb2.state = { ...lb2.state, checks: [...lb2.state.checks, denied], policies: [policy] };
+    };
+    const result = await apply(withStandby('{ tcp: 9, role: true }'));
+    expect(result.verification).toMatchObject({ restored: ['lb2'], findings: [{ code: 'state.role_lost' }] });
+    expect(getFailures(result)[0].message).toContain('web1 does not have the role: connection refused');
+  });
+
   it('removes nothing from the realservers', async () => {
     const { cluster, apply } = await startCluster();
     await apply(TYPO.replace('[web1, web2]', '[web1]'));

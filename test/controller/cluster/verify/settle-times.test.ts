@@ -14,3 +14,10 @@ it('waits for a slow check that only one director runs', () => {
     everywhere,
   );
 });
+
+it('waits for the first result of a script for as long as it may run', () => {
+  const tracked = SHOP.replace('prefer: [lb1, lb2]', 'prefer: [lb1, lb2], track: { scripts: [slow] }');
+  const config = loadConfig(`${tracked}scripts: { slow: { run: [/bin/true], interval: 2m } }\n`);
+  const pending = createStateFinding('state.tracker_pending', { director: 'lb2' }, '');
+  expect(createSettleTimes(config, false)(pending)).toBeGreaterThan(120_000);
+});
