@@ -62,6 +62,12 @@ describe('the state of a realserver', () => {
     });
   });
 
+  it.each([false, true])('stays in fail-open across a restart (with roles and standbys: %s)', async (hasPools) => {
+    const page = { type: 'page', atS: 0, forS: 70, realservers: WEBS };
+    const log = await play({ directors: 1, hasPools }, page, restart(30));
+    expect(log.slice(log.indexOf('restarts'), log.indexOf('ENDS: web1'))).not.toContain('IPVS');
+  });
+
   it('does not come from the fail-open of another service after a restart', () => {
     const edit = ({ services }) => {
       services.more = { ...services.web, listen: [`${VIP}:82`] };

@@ -107,9 +107,10 @@ export class Director {
       closed: new FakeClosedConnections(),
       connectionTable: new FakeConnectionTable(),
       announcementNetwork: new FakeAnnouncementNetwork(this.clock),
-      /** The results that the agent has been given since the boot: by probe, and the machines that have had the role. */
+      /** The results that the agent has been given since the boot: by probe, the machines that have had the role, and the addresses that have failed. */
       probes: new Map(),
       roleHolders: new Set(),
+      failed: new Set(),
     };
   }
 
@@ -284,6 +285,7 @@ export class Director {
           const result = await cluster.probe(this, spec, sleep);
           const failures = result.ok ? 0 : results.failures + 1;
           if (result.ok) results.outOf.clear();
+          else system.failed.add(spec.path?.address ?? spec.address);
           Object.assign(results, { failures, isDown: failures > spec.timing.retries });
           return result;
         };

@@ -304,13 +304,15 @@ export class Promises {
           .filter((member) => member.weight > 0 && this.#cluster.passes(own, member))
           .map(({ address }) => `${address} of ${id}`),
       );
-    const listMistyped = ({ services }) =>
+    const listMistyped = (services) =>
       services.flatMap(({ id, members }) =>
         members.flatMap(({ hasTypo, address }) => (hasTypo ? `${address} of ${id}` : [])),
       );
     if (confirmation === 'answered' && wasClean) {
       trial.isJudged = true;
-      const lost = listMistyped(after).find((member) => listWorking(before).includes(member));
+      const lost = listMistyped(after.services.filter(({ config }) => !config.onlyWhenMaster)).find((member) =>
+        listWorking(before).includes(member),
+      );
       if (lost !== undefined || (after.hasTrackerTypo && !before.hasTrackerTypo && !after.hasWeights))
         this.break(7, `${own.name} is confirmed with a typo in ${lost ? `a check of ${lost}` : 'a tracker'}`);
     }

@@ -78,7 +78,10 @@ function readService(config, groups, destinations) {
     kernelKeys: ids.map(serviceKey),
     scale: getWeightScale(config),
     members: used.map(toMember),
-    sorry: sorry && toMember({ address: family === 4 ? '127.0.0.1' : '::1', ...sorry, name: 'sorry server' }),
+    sorry: sorry && {
+      ...toMember({ address: family === 4 ? '127.0.0.1' : '::1', ...sorry, name: 'sorry server' }),
+      weight: 1,
+    },
     /** The same for any names, and for any order of the realservers. */
     meaning: JSON.stringify([listen, mark, sorry, settings, unnamed.toSorted()]),
   };

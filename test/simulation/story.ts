@@ -69,7 +69,7 @@ export async function playStory({ settings, faults, seed = 1 }, observe = (_clus
   const isOver = () =>
     stage.unfinished === 0 && promises.quietMs > promises.bounds.settleMs + WATCH_MS && promises.traffic.isSettled;
   while (promises.broken === undefined && !isOver()) {
-    if (cluster.time.nowMs > 1_000_000) throw new Error('the story does not end');
+    if (cluster.time.nowMs > 1_000_000) promises.break(6, 'the story does not end');
     await cluster.run(STEP_S);
   }
   const { broken } = promises;

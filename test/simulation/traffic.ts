@@ -3,6 +3,7 @@
  * after each change of a kernel's table. It asks an agent only for its drains, its fail-open and its flap counts.
  */
 import type { Cluster } from './cluster.ts';
+import { NOBODY } from './site.ts';
 
 /** The table follows a result or an order within this time. */
 const REACTION_MS = 600;
@@ -20,6 +21,7 @@ export class Traffic {
     this.#cluster = cluster;
     this.#promises = promises;
     cluster.onTableChange = (own) => this.#checkDirector(own);
+    cluster.onCommand = (own, { environment }) => this.#checkCommand(own, environment);
     cluster.onFlush = (...flush) => this.#checkFlush(...flush);
   }
 
@@ -61,7 +63,7 @@ export class Traffic {
       this.#cluster.passes(own, service.sorry) &&
       !states.some(({ member, isDrained }) => isDrained && member.address === service.sorry.address);
     this.#trackCauses(own, record, [sorry, ...states.map(({ causes }) => causes).sort()].join());
-    const found = [...new Set(table.map((destinations) => describeWeights(service, destinations)))].join(' or ');
+    const found = [...new Set(table.map(describeWeights))].join(' or ');
     if (record.steady !== undefined && found !== record.steady)
       this.#promises.break(
         9,
@@ -69,7 +71,10 @@ export class Traffic {
       );
     const expected = own.answers ? listExpected(own, service, states, sorry) : undefined;
     const calmMs = time.nowMs - record.changedMs;
-    if (found === expected && calmMs >= detectionMs) record.steady = found;
+    // Fail-open depends on earlier results, but is as steady as they are.
+    const isOpen = own.answers && states.some(({ isFailOpen }) => isFailOpen) && states.every(({ isGood }) => !isGood);
+    if ((found === expected && calmMs >= detectionMs) || (isOpen && calmMs >= detectionMs + service.config.slowStartMs))
+      record.steady = found;
     record.isPending = expected !== undefined && found !== expected;
     const { failBack, slowStartMs } = service.config;
     const boundMs = this.#promises.bounds.settleMs + (failBack?.afterMs ?? 0) + slowStartMs;
@@ -152,6 +157,16 @@ export class Traffic {
       );
   }
 
+  /** A notify command often fences a realserver, so it must not run for the failure of another one. */
+  #checkCommand(own, { LVS_TYPE, LVS_STATE, LVS_SERVICE, LVS_REALSERVER } = {}) {
+    if (LVS_TYPE !== 'REALSERVER' || LVS_STATE !== 'DOWN') return;
+    const record = this.#checkDirector(own).find(({ service }) => service.config.name === LVS_SERVICE);
+    const member = record?.service.members.find(({ name }) => name === LVS_REALSERVER);
+    // A `file` check has no address, and a mistyped ping has a wrong one.
+    if (member !== undefined && ![member.address, '', NOBODY].some((address) => own.kernel.failed.has(address)))
+      this.#promises.break(9, `${own.name} runs notify.down for ${member.machine}, which has passed every check`);
+  }
+
   #checkFlush(own, key, { address, forward }) {
     const record = this.#checkDirector(own).find(({ service }) => service.kernelKeys.includes(key));
     const state = record?.service.members.some((member) => member.address === address) && record.members.get(address);
@@ -184,22 +199,16 @@ function listExpected(own, service, states, isSorryGood) {
   const sum = (members) => members.reduce((total, { weight }) => total + weight, 0);
   if (isSorryGood && sum(usable) < needed + hysteresis) {
     const isCertain = sum(usable) < Math.max(1, needed - hysteresis) && !own.isDamped(sorry);
-    return isCertain ? describeWeights(service, [sorry]) : undefined;
+    return isCertain ? describeWeights([sorry]) : undefined;
   }
   const normal = usable.filter(({ isStandby }) => !isStandby);
   const serving = sum(normal) >= needed ? normal : usable;
-  return describeWeights(
-    service,
-    serving.map(({ address, weight }) => ({ address, weight: weight * scale })),
-  );
+  return describeWeights(serving.map(({ address, weight }) => ({ address, weight: weight * scale })));
 }
 
-/** The weight of the sorry server is left out. After a restart, that host may count as a realserver for a moment. */
-function describeWeights({ sorry }, destinations) {
+function describeWeights(destinations) {
   return destinations
-    .flatMap(({ address, weight }) =>
-      weight === 0 ? [] : address === sorry?.address ? address : `${address}=${weight}`,
-    )
+    .flatMap(({ address, weight }) => (weight > 0 ? `${address}=${weight}` : []))
     .sort()
     .join(' ');
 }

@@ -10,15 +10,18 @@ import { findOverride } from '../ipvs/table/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
+import { FallbackStore } from './fallback-store.ts';
 import { findSuccessors, type HealthOfService } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
+import { KernelWeights } from './kernel-weights.ts';
 import { Prober } from './prober.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 import { ResetGuard } from './reset-guard.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
 
 export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOptions, 'clock' | 'prober'> {
+  readonly runtimeFolder: string;
   readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;
   /** Called when a result may have changed a weight. */
   readonly onResult: (cause: string) => void;
@@ -46,6 +49,7 @@ export class HealthChecks {
   readonly policies: ServicePolicies;
   readonly resets: ResetGuard;
   readonly #options: HealthChecksOptions;
+  readonly #fallbacks: FallbackStore;
   #services: readonly ServiceConfig[] = [];
   #skipsJitter = false;
   #earlier: EarlierResults | undefined;
@@ -55,6 +59,7 @@ export class HealthChecks {
     const events = new CheckEvents(options.journal, () => this.prober.plan);
     const listUsers = ({ key }: ProbeSpec) => this.prober.plan.users.get(key) ?? [];
     this.#options = options;
+    this.#fallbacks = new FallbackStore(options);
     this.prober = new Prober({
       ...options,
       random: () => (this.#skipsJitter ? 0 : options.random()),
@@ -86,6 +91,10 @@ export class HealthChecks {
     this.policies = new ServicePolicies({
       ...options,
       prober: this.prober,
+      onEvaluated: (service, members, health) => {
+        this.#fallbacks.record(service, health);
+        options.onEvaluated(service, members, health);
+      },
       onSuspect: (service, member) => events.logSuspect(service, member, clock.now()),
     });
     this.resets = new ResetGuard(this.prober, this.policies);
@@ -99,7 +108,9 @@ export class HealthChecks {
   configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {
     const before = this.#services;
     this.#services = config?.services ?? [];
-    this.policies.configure(config, entries, renames);
+    const table = new KernelWeights(entries, cause === 'start' ? this.#fallbacks.saved : {});
+    this.#fallbacks.retain(this.#services);
+    this.policies.configure(config, table, renames);
     // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
     this.#skipsJitter = cause === 'role';
     // Only new probes need an initial state, so only their services are examined.
@@ -113,7 +124,7 @@ export class HealthChecks {
     const getEarlier = cause === 'return' ? this.#restoreResults(affected?.services ?? [], renames) : undefined;
     const getPrevious: PreviousHealthLookup | null =
       getCurrent && ((...destination) => chooseResult(getEarlier?.(...destination), getCurrent(...destination)));
-    const initial = affected && buildInitialStates(affected, { ...plan, destinations }, entries, getPrevious);
+    const initial = affected && buildInitialStates(affected, { ...plan, destinations }, table, getPrevious);
     this.prober.configure(plan, initial ?? undefined);
     // The earlier results may be out of date, or lost in a restart.
     if (cause === 'return') this.prober.runNewProbes(true);
@@ -168,6 +179,7 @@ export class HealthChecks {
   evaluate(): TableInputs {
     const { clock, overrides } = this.#options;
     this.policies.evaluate();
+    this.#fallbacks.save();
     const nowMs = clock.now();
     return {
       getHealth: (service, realserver) => {

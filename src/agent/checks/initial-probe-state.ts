@@ -6,13 +6,12 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
-import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 import { findSuccessors } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, SORRY_SERVER_NAME, splitRoleProbes } from './health/probes-from-config.ts';
-import { KernelWeights } from './kernel-weights.ts';
+import type { KernelWeights } from './kernel-weights.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 
 /**
@@ -63,22 +62,20 @@ export function snapshotHealth(
 export function buildInitialStates(
   config: Config,
   plan: ProbePlan,
-  kernel: readonly ServiceEntry[],
+  table: KernelWeights,
   getPrevious: PreviousHealthLookup | null,
 ): (spec: ProbeSpec) => InitialProbeState {
-  const weights = getKernelWeights(config, kernel);
+  const weights = getKernelWeights(config, table);
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
-  const standbys = new Set(
-    config.services.flatMap((service) =>
-      service.realservers.flatMap((own) =>
-        own.standby ? toRealserverKey(service.name, getDestinationLabel(service, own)) : [],
-      ),
-    ),
-  );
+  const standbys = selectRealservers(config, (_service, { standby }) => standby === true);
+  const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
   const removing = listRemovingWithSuspects(config);
   const { destinations } = plan;
   const initialStates = new Map<string, InitialProbeState>();
+  const merge = (keys: readonly string[], state: InitialProbeState): void => {
+    for (const key of keys) initialStates.set(key, mergeInitialStates(initialStates.get(key), state));
+  };
   for (const { service, probes, ...destination } of destinations) {
     const realserver = formatDestinationLabel(destination);
     const id = toRealserverKey(service, realserver);
@@ -89,10 +86,8 @@ export function buildInitialStates(
     const inferred = inferFromWeight(weight, getMissingMs(service), mayBeHealthy);
     const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
-    // Only a realserver that had the role, or that served, is presumed to have it. For the others, the first result decides.
-    const hasRole = previous?.hasRole ?? (typeof weight === 'number' && weight > 0);
-    const keys = initial.verdict === 'up' && hasRole ? probes : ordinary;
-    for (const key of keys) initialStates.set(key, mergeInitialStates(initialStates.get(key), initial));
+    merge(ordinary, failing.has(id) ? { ...initial, verdict: 'down' } : initial);
+    if (initial.verdict === 'up' && hadRole(previous, weight)) merge(roles, initial);
   }
   const startingUp = new Set(config.services.filter(({ start }) => start === 'up').map(({ name }) => name));
   const presumedUp = new Set(destinations.flatMap(({ service, probes }) => (startingUp.has(service) ? probes : [])));
@@ -100,9 +95,27 @@ export function buildInitialStates(
     if (!initialStates.has(key) && presumedUp.has(key) && !check.role)
       return { verdict: 'unknown', weight: null, forMs: 0, startsUp: true };
     const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
-    const setsWeight = verdict === 'up' && check.kind === 'script' && check.setsWeight;
+    const setsWeight = check.kind === 'script' && check.setsWeight;
     return { verdict, weight: setsWeight && weight ? Math.ceil(weight) : null, forMs };
   };
+}
+
+/** Only a realserver that had the role, or that served, is presumed to have it. For the others, the first result decides. */
+function hadRole(previous: ReturnType<PreviousHealthLookup>, weight: KernelWeight): boolean {
+  return previous?.hasRole ?? (typeof weight === 'number' && weight > 0);
+}
+
+function selectRealservers(
+  { services }: Config,
+  isSelected: (service: ServiceConfig, destination: DestinationConfig) => boolean,
+): ReadonlySet<string> {
+  return new Set(
+    services.flatMap((service) =>
+      service.realservers.flatMap((own) =>
+        isSelected(service, own) ? toRealserverKey(service.name, getDestinationLabel(service, own)) : [],
+      ),
+    ),
+  );
 }
 
 /** Names the services that can have suspects and delete a failed realserver at once, which a suspect must not suffer. */
@@ -151,11 +164,10 @@ function mergeInitialStates(left: InitialProbeState | undefined, right: InitialP
  * Returns the highest weight that each realserver has in the kernel, across all addresses and ports of its service. The
  * result is keyed by service and realserver, and covers only services that exist in the kernel.
  */
-function getKernelWeights({ services }: Config, kernel: readonly ServiceEntry[]): ReadonlyMap<string, KernelWeight> {
-  const table = new KernelWeights(kernel);
+function getKernelWeights({ services }: Config, table: KernelWeights): ReadonlyMap<string, KernelWeight> {
   const highest = new Map<string, KernelWeight>();
   for (const service of services) {
-    if (table.ofSorryServer(service).some(Boolean)) highest.set(toRealserverKey(service.name, SORRY_SERVER_NAME), 1);
+    if (table.isSorryActive(service)) highest.set(toRealserverKey(service.name, SORRY_SERVER_NAME), 1);
     for (const destination of service.realservers) {
       const all = table.ofRealserver(service, destination);
       const present = all.filter((weight) => weight !== null);

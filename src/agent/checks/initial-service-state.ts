@@ -8,7 +8,7 @@ import { getDestinationLabel } from '../../model/destination-label.ts';
 import { estimateServedMs } from '../ipvs/table/slow-start.ts';
 import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
-import { isSorryAmbiguous, type KernelWeights } from './kernel-weights.ts';
+import type { KernelWeights } from './kernel-weights.ts';
 
 /**
  * Infers the initial health state of a service from the weights in the kernel's IPVS table.
@@ -31,10 +31,10 @@ export function inferServiceHealth(
       nowMs - estimate(lowestWeight, hasCheckWeight ? lowestWeight : weight),
     ],
   );
-  const isSorryActive =
-    service.sorry !== null &&
-    (notifiedQuorum === 'down' || !isSorryAmbiguous(service)) &&
-    weights.ofSorryServer(service).some(Boolean);
+  const isSorryActive = weights.isSorryActive(service, notifiedQuorum === 'down');
+  const held = service.realservers.flatMap((own) =>
+    weights.isKeptByFailOpen(service, own) ? getDestinationLabel(service, own) : [],
+  );
   const quorum = isSorryActive ? 'down' : notifiedQuorum;
   const serving = new Set(servingSince.map(([name]) => name));
   const standbysServe = service.realservers.some(
@@ -45,6 +45,13 @@ export function inferServiceHealth(
     servingQuorum: quorum,
     standbys: standbysServe ? { sinceMs: nowMs, failBackMs: null } : null,
     isSorryActive,
+    ...(held.length > 0 && {
+      failOpen: {
+        up: new Set(),
+        failedAtMs: new Map(held.map((label) => [label, nowMs])),
+        open: { sinceMs: nowMs, held: new Set(held), belowShareSinceMs: null },
+      },
+    }),
     servingSince: new Map(servingSince),
   };
 }
@@ -104,8 +111,8 @@ interface ServingRealserver {
 function findServingRealservers(service: ServiceConfig, weights: KernelWeights): ServingRealserver[] {
   return service.realservers.flatMap((destination) => {
     const { weight, checks } = destination;
-    const lowestWeight = Math.min(...weights.ofRealserver(service, destination).filter((own) => own !== null));
-    if (!Number.isFinite(lowestWeight) || lowestWeight === 0) return [];
+    const lowestWeight = Math.min(...weights.ofRealserver(service, destination).flatMap((own) => own || []));
+    if (!Number.isFinite(lowestWeight)) return [];
     return [
       {
         name: getDestinationLabel(service, destination),

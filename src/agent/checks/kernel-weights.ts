@@ -2,41 +2,69 @@
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { listKernelServices, toDestinationId, toIpvsTunnel } from '../ipvs/table/desired-table.ts';
 import { buildSorryDestinations } from '../ipvs/table/sorry-server.ts';
-import { destinationKey, type IpvsDestination, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
+import {
+  type DestinationId,
+  destinationKey,
+  type IpvsDestination,
+  type ServiceEntry,
+  serviceKey,
+} from '../wire/ipvs.ts';
 
-/**
- * Each result has one item for each of the service's IPVS services that exists, which is null if that one lacks the
- * destination. A realserver and a sorry server can have one entry. If their modes differ, it shows whose entry it is.
- */
+/** Why a service's table has the weights that it has (fallback-store.ts). */
+export interface Fallback {
+  /** The realservers that fail-open keeps in service. */
+  readonly failOpen: readonly string[];
+  readonly isSorryActive: boolean;
+}
+export type Fallbacks = Readonly<Record<string, Fallback>>;
+
+export function identifyService(service: ServiceConfig): string {
+  return listKernelServices(service).map(({ id }) => serviceKey(id))[0] ?? '';
+}
+
+export function identifyRealserver({ address, port }: DestinationConfig): string {
+  return destinationKey({ address, port: port ?? 0 });
+}
+
+/** A list of weights has one item for each of the service's IPVS services that exists. It is null if that one lacks the destination. */
 export class KernelWeights {
   readonly #entries: readonly ServiceEntry[];
+  readonly #fallbacks: Fallbacks;
   #index: ReadonlyMap<string, ReadonlyMap<string, IpvsDestination>> | undefined;
 
-  constructor(entries: readonly ServiceEntry[]) {
+  /** @param fallbacks - empty except at the agent's start */
+  constructor(entries: readonly ServiceEntry[], fallbacks: Fallbacks = {}) {
     this.#entries = entries;
+    this.#fallbacks = fallbacks;
   }
 
+  /** An entry that a realserver shares with the active sorry server does not count as the realserver's. */
   ofRealserver(service: ServiceConfig, destination: DestinationConfig): (number | null)[] {
-    return this.#list(service, (port, table) => {
-      const key = destinationKey(toDestinationId(service, destination, port));
-      const [found, sorry] = [table.get(key), findSorry(service, port)];
-      const isSorry = sorry !== undefined && destinationKey(sorry) === key && found?.forward !== service.mode;
-      return isSorry ? undefined : found;
+    const isSorryActive = service.sorry !== null && this.#fallbacks[identifyService(service)]?.isSorryActive;
+    return this.#list(service, (port) => {
+      const id = toDestinationId(service, destination, port);
+      return isSorryActive && isSorry(service, id, port) ? undefined : id;
     });
   }
 
-  ofSorryServer(service: ServiceConfig): (number | null)[] {
-    return this.#list(service, (port, table) => {
+  /** Whether a realserver has its weight although its checks have failed. */
+  isKeptByFailOpen(service: ServiceConfig, destination: DestinationConfig): boolean {
+    const kept = this.#fallbacks[identifyService(service)]?.failOpen.includes(identifyRealserver(destination));
+    return kept === true && this.ofRealserver(service, destination).some(Boolean);
+  }
+
+  /** @param hasLostQuorum - whether other evidence says so. An agent before release 0.30.0 records no fallbacks. */
+  isSorryActive(service: ServiceConfig, hasLostQuorum = false): boolean {
+    const isCertain = hasLostQuorum || this.#fallbacks[identifyService(service)]?.isSorryActive;
+    return this.#list(service, (port) => {
+      const isShared = (own: DestinationConfig) =>
+        own.weight > 0 && isSorry(service, toDestinationId(service, own, port), port);
       const sorry = findSorry(service, port);
-      const found = sorry && table.get(destinationKey(sorry));
-      return found?.forward !== sorry?.forward && isRealserver(service, port, sorry) ? undefined : found;
-    });
+      return sorry && (isCertain || !service.realservers.some(isShared)) ? sorry : undefined;
+    }).some(Boolean);
   }
 
-  #list(
-    service: ServiceConfig,
-    find: (listenerPort: number, table: ReadonlyMap<string, IpvsDestination>) => IpvsDestination | undefined,
-  ): (number | null)[] {
+  #list(service: ServiceConfig, identify: (listenerPort: number) => DestinationId | undefined): (number | null)[] {
     this.#index ??= new Map(
       this.#entries.map(({ service: { id }, destinations }) => [
         serviceKey(id),
@@ -45,26 +73,17 @@ export class KernelWeights {
     );
     return listKernelServices(service).flatMap(({ id, port }) => {
       const table = this.#index?.get(serviceKey(id));
-      return table === undefined ? [] : (find(port, table)?.weight ?? null);
+      const destination = identify(port);
+      return table === undefined ? [] : ((destination && table.get(destinationKey(destination))?.weight) ?? null);
     });
   }
-}
-
-/** Whether the table cannot show if a host serves as a realserver or as the sorry server. */
-export function isSorryAmbiguous(service: ServiceConfig): boolean {
-  return listKernelServices(service).some(({ port }) => {
-    const sorry = findSorry(service, port);
-    return sorry?.forward === service.mode && isRealserver(service, port, sorry);
-  });
 }
 
 function findSorry(service: ServiceConfig, port: number): IpvsDestination | undefined {
   return buildSorryDestinations(service, port, toIpvsTunnel(service))[0];
 }
 
-function isRealserver(service: ServiceConfig, port: number, sorry: IpvsDestination | undefined): boolean {
-  const key = sorry && destinationKey(sorry);
-  return service.realservers.some(
-    (own) => own.weight > 0 && destinationKey(toDestinationId(service, own, port)) === key,
-  );
+function isSorry(service: ServiceConfig, destination: DestinationId, listenerPort: number): boolean {
+  const sorry = findSorry(service, listenerPort);
+  return sorry !== undefined && destinationKey(sorry) === destinationKey(destination);
 }

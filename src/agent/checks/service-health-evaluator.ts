@@ -10,7 +10,6 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import { buildPolicyState } from '../api/service-policy-report.ts';
 import type { ServicePolicy } from '../ipvs/table/table-inputs.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 import { carryHealth, type HealthOfService } from './health/carry-over.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
@@ -25,7 +24,7 @@ import {
 } from './health/service-health.ts';
 import { INACTIVE_RATING, rateService, type ServiceRating } from './health/service-rating.ts';
 import { findCheckControlledWeights, inferServiceHealth, resumeSlowStarts } from './initial-service-state.ts';
-import { KernelWeights } from './kernel-weights.ts';
+import type { KernelWeights } from './kernel-weights.ts';
 import {
   type MemberSnapshot,
   RealserverStateCache,
@@ -77,9 +76,9 @@ export class ServicePolicies {
    * Applies a new configuration. Existing services keep their policy state, also under a new name. The initial state
    * of a new service is derived from the IPVS table.
    */
-  configure(config: Config | null, kernel: readonly ServiceEntry[], renames = NO_RENAMES): void {
+  configure(config: Config | null, weights: KernelWeights, renames = NO_RENAMES): void {
     const before = new Map([...this.#services].map(([name, record]) => [getNewName(renames.services, name), record]));
-    const [nowMs, weights] = [this.#options.clock.now(), new KernelWeights(kernel)];
+    const nowMs = this.#options.clock.now();
     this.#services = new Map(
       (config?.services ?? []).map((service) => {
         const record = before.get(service.name);

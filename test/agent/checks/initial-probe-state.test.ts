@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates, type PreviousHealthLookup } from '../../../src/agent/checks/initial-probe-state.ts';
+import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import type { InitialProbeState } from '../../../src/agent/checks/prober.ts';
 import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
@@ -28,7 +29,7 @@ async function getInitialStates(
     if (weight !== null) await ipvs.apply([{ op: 'new-destination', id: desired!.service.id, destination }]);
   }
   const plan = buildProbePlan(config, 'lb1');
-  const initial = buildInitialStates(config, plan, await ipvs.read(), getPrevious);
+  const initial = buildInitialStates(config, plan, new KernelWeights(await ipvs.read()), getPrevious);
   return plan.destinations.map(({ probes }) => initial(plan.probes.get(probes[0]!)!));
 }
 

@@ -7,6 +7,7 @@ import { describe, expect, inject, it } from 'vitest';
 import type { CheckState, HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan, SORRY_SERVER_NAME } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates } from '../../../src/agent/checks/initial-probe-state.ts';
+import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
 import { buildDesiredTable } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/ipvs/table/desired-table-cache.ts';
@@ -51,7 +52,7 @@ class Model {
 
   async start(): Promise<void> {
     const kernel = removeWeightScales(await this.ipvs.read(), this.#owned);
-    const initial = buildInitialStates(this.#config, this.#plan, kernel, null);
+    const initial = buildInitialStates(this.#config, this.#plan, new KernelWeights(kernel), null);
     for (const [key, spec] of this.#plan.probes) this.#set(key, initial(spec).verdict, null);
     this.#policies = new ServicePolicies({
       clock: this.clock,
@@ -65,7 +66,7 @@ class Model {
       onEvent: () => {},
       onEvaluated: () => {},
     });
-    this.#policies.configure(this.#config, kernel);
+    this.#policies.configure(this.#config, new KernelWeights(kernel));
   }
 
   verdict(realserver: string, verdict: 'up' | 'down'): void {

@@ -29,8 +29,9 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
       journal,
       firewall,
       checks: new HealthChecks({
+        ...createRuntime({ journal }),
         clock,
-        journal,
+        runtimeFolder: folder,
         random: () => 0.5,
         createProbe: () => () => new Promise(() => {}),
         overrides: () => [],
