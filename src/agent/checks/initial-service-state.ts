@@ -1,6 +1,6 @@
 /**
  * Derives a service's initial state from the IPVS table when the agent starts. Slow starts resume from the kernel's
- * weights, and an active sorry server means that the quorum was lost. Does no I/O.
+ * weights, an active sorry server means that the quorum was lost, and a recorded fail-open continues. Does no I/O.
  */
 import { getWeightScale } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';

@@ -46,7 +46,7 @@ export class TrackedScripts {
 
   /**
    * Sets the tracked scripts. Unchanged scripts keep running. A script with new timing but the same command keeps its
-   * state.
+   * state, but reports `unknown` until a result confirms it.
    */
   configure(scripts: readonly TrackScriptConfig[]): void {
     const before = new Map(this.#watched);

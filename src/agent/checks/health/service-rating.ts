@@ -16,7 +16,10 @@ export interface ServiceRating {
   readonly isFailOpen: boolean;
   /** Whether standbys serve because normal realservers fail their checks here. */
   readonly needsStandbys: boolean;
-  /** The name and the error of one undrained realserver that fails a check, or of a role that nobody has. */
+  /**
+   * The name and the error of one undrained realserver that fails a check. If none fails, and no normal realserver has
+   * the role, this is the error of a role check.
+   */
   readonly failure: string | null;
   /** Whether the quorum is lost even with the realservers that fail-open keeps in service. */
   readonly isEmpty: boolean;

@@ -1,7 +1,7 @@
 /**
  * Makes the mh table of a service the same on all directors, whatever their history. The kernel builds that table from
  * the order in which the destinations were added, and from the last weight above 0 that each has had
- * (net/netfilter/ipvs/ip_vs_mh.c). Does no I/O.
+ * (net/netfilter/ipvs/ip_vs_mh.c). The tables of sh and dh depend on that order too. Does no I/O.
  */
 import { compareAddresses } from '../../../model/address.ts';
 import {
