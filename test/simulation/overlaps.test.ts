@@ -134,6 +134,16 @@ it.each(['vrrp', 'sync-group'].flatMap((kind) => [true, false].map((preempts) =>
   },
 );
 
+it.each(['vrrp', 'sync-group'].flatMap((kind) => [true, false].map((preempts) => ({ kind, preempts }))))(
+  'keeps a third director BACKUP when the MASTER that it hears concedes, with %j',
+  async (settings) => {
+    const partition = { type: 'partition', director: 1, atS: 10, forS: 30 };
+    const filter = cut(1, 0, 80, 'VRRP packets');
+    const { holders } = await play({ ...settings, directors: 3, hasClients: false }, filter, partition);
+    expect(holders).toEqual(['lb1 lb2', 'lb1']);
+  },
+);
+
 it('settles a contest of two MASTERs beside a third one that hears nothing', async () => {
   const handOver = { type: 'handOver', atS: 12, forS: 1 };
   const { holders } = await play(

@@ -17,6 +17,8 @@ import { hasAny, isWorse, readStanding } from './standing.ts';
 const PATIENCE_INTERVALS = 1.5;
 /** A supervisor still reports its MASTER role for up to 4 s after its VRRP process has hung. */
 const STALE_CLAIM_MS = 5_000;
+/** A peer's claim and this director's own report are each up to 1 s old, and the next decision follows within 1 s. */
+const REPORT_DELAY_MS = 3_000;
 
 export interface Rival {
   readonly peer: string;
@@ -27,6 +29,8 @@ export interface Rival {
   /** Whether the peer has certainly been MASTER without being heard, and has not only hung or died. */
   readonly isUnheard: boolean;
   readonly hasSameConfig: boolean;
+  /** Set while this director is a BACKUP beside two MASTERs, and for a short time afterwards. */
+  readonly awaitsWinner?: true;
 }
 
 export interface RivalDecision {
@@ -50,7 +54,10 @@ export function decideRivals(
     const masters = peers.filter(({ lastMessage }) => hasAny(lastMessage?.masters, ids));
     const wins = (peer: Peer) => mustGiveWay(view, instance, report?.state === 'MASTER', getStanding(instance), peer);
     const peer = (masters.length > 1 && masters.find(wins)) || masters[0];
-    const rival = peer && report ? rate(view, instance, report, peer, getStanding, last) : keep(view, instance, last);
+    const rival =
+      peer && report
+        ? (rate(view, instance, report, peer, getStanding, last) ?? awaitWinner(view, instance, report, masters, last))
+        : keep(view, instance, last);
     if (rival === undefined) continue;
     rivals.set(name, rival);
     const cause = `${rival.peer} is MASTER too, and its advertisements do not arrive`;
@@ -70,7 +77,7 @@ function rate(
   const [{ stored, nowMs, vrrp }, claimMs] = [view, peer.lastMessage?.atMs ?? 0];
   const hasSameConfig = stored !== null && hasConfig(peer, stored);
   if (vrrp.reported === null || (!instance.sharesNetwork && hasSameConfig)) return undefined;
-  const patienceMs = PATIENCE_INTERVALS * Math.max(1_000, report.advertIntervalMs);
+  const patienceMs = getPatienceMs(report);
   // The wall time up to which both the claim and the report are known to hold.
   const knownAt = vrrp.reported.wallMs - Math.max(0, vrrp.reported.atMs - claimMs);
   const silentMs = knownAt - (report.lastAdvert?.at ?? 0);
@@ -88,6 +95,35 @@ function rate(
     silentSinceMs: Math.round(vrrp.reported.atMs),
   };
   return { peer: peer.director, contestMs, hold: givesWay ? hold : undefined, isUnheard, hasSameConfig };
+}
+
+/**
+ * Holds a BACKUP that hears one of two MASTERs, until it can tell whether it hears the winner. It would otherwise take
+ * over from the one that concedes, and the two losers would pass the role back and forth.
+ */
+function awaitWinner(
+  { nowMs }: AgentView,
+  { name, ids, sharesNetwork }: LocalInstance,
+  report: InstanceReport,
+  masters: readonly Peer[],
+  before: Rival | undefined,
+): Rival | undefined {
+  const [first, second] = masters.filter((peer) => !readStanding(peer, ids).isLeaving);
+  if (report.state !== 'BACKUP' || !sharesNetwork || first === undefined) return undefined;
+  if (second === undefined) return before?.awaitsWinner && nowMs < (before.hold?.untilMs ?? 0) ? before : undefined;
+  // The older claim counts, because the last claim of a dead MASTER also stands beside that of its successor.
+  const claimMs = Math.min(first.lastMessage?.atMs ?? 0, second.lastMessage?.atMs ?? 0);
+  const hold = {
+    instance: name,
+    reason: `${first.director} or ${second.director} to step down, which both report that they are MASTER`,
+    untilMs: Math.round(claimMs + getPatienceMs(report) + REPORT_DELAY_MS),
+    endsAlone: false,
+  };
+  return { peer: first.director, contestMs: null, hold, isUnheard: false, hasSameConfig: true, awaitsWinner: true };
+}
+
+function getPatienceMs({ advertIntervalMs }: InstanceReport): number {
+  return PATIENCE_INTERVALS * Math.max(1_000, advertIntervalMs);
 }
 
 /** The hold outlasts a restart of the MASTER's agent, but not its report that it is a BACKUP. */
