@@ -37,7 +37,6 @@ export class Promises {
   /** The largest of all configurations so far. */
   readonly bounds;
   readonly traffic: Traffic;
-  readonly startMs: number;
   /** The faults that have begun and not ended. */
   readonly faults = new Set();
   /** The first promise that was broken, as `{promise, text, atMs}`. */
@@ -59,7 +58,6 @@ export class Promises {
     this.#cluster = cluster;
     this.#operator = operator;
     this.bounds = computeBounds(cluster.stored.config);
-    this.startMs = cluster.time.nowMs;
     this.traffic = new Traffic(cluster, this);
     this.traffic.check();
     cluster.onTopology = (config) => {

@@ -16,6 +16,7 @@ export class Traffic {
   readonly #promises;
   /** What is known about each service, by kernel and service. */
   readonly #records = new WeakMap();
+  #hasStarted = false;
 
   constructor(cluster: Cluster, promises) {
     this.#cluster = cluster;
@@ -27,6 +28,7 @@ export class Traffic {
 
   check() {
     const records = this.#cluster.directors.flatMap((own) => (own.kernel ? this.#checkDirector(own) : []));
+    this.#hasStarted = true;
     this.isSettled = records.every(({ isPending }) => !isPending);
     const steady = records.filter((own) => own.steady !== undefined && HASHING.includes(own.service.config.scheduler));
     for (const [one, ...others] of Map.groupBy(steady, describeHashInputs).values()) {
@@ -96,8 +98,7 @@ export class Traffic {
     // A stopped agent reacts later to what has just happened.
     if (inputs === record.inputs && meaning === record.meaning && (own.answers || record.steady !== undefined)) return;
     // Nothing is under way in a cluster that has just started.
-    const isStart = record.inputs === undefined && nowMs <= this.#promises.startMs;
-    const changedMs = isStart ? nowMs - this.#promises.bounds.detectionMs : nowMs;
+    const changedMs = this.#hasStarted ? nowMs : nowMs - this.#promises.bounds.detectionMs;
     Object.assign(record, { inputs, meaning, changedMs, steady: undefined });
   }
 
