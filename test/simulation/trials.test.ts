@@ -156,6 +156,18 @@ it('keeps a trial at a takeover if it has repaired the director', async () => {
   expect([lb2.holds(VIP), summarize(lb2), cluster.isServed(VIP)]).toEqual([true, ['hash-3', 'on trial'], true]);
 });
 
+it('announces the VIP when a takeover undoes a new VRID at once', async () => {
+  const { cluster, lb1, lb2, put } = await start();
+  const edit = (config) => {
+    config.instances[0].vrid++;
+    return config;
+  };
+  await put(lb2, { edit });
+  lb1.powerOff();
+  await cluster.run(5);
+  expect([summarize(lb2), cluster.isServed(VIP)]).toEqual([['hash-1', 'takeover'], true]);
+});
+
 it('undoes a trial that puts the only working director into FAULT', async () => {
   const { cluster, lb1, lb2, put } = await start();
   lb2.powerOff();

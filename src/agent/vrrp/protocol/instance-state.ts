@@ -139,14 +139,14 @@ export type FoundAddressState = 'fresh' | 'stale' | 'absent';
 export type InstanceEvent =
   /**
    * Starts the instance.
-   * - `isMoved`: the VIPs are moving to another MAC, so they must be announced.
+   * - `announces`: the VIPs are moving to another MAC, or the replaced instance still had to announce them.
    * - `silentMs`: the remaining lifetime of VIPs on the loopback. The previous VRRP process moved them there to serve
    * existing connections after giving up the MASTER role.
    */
   | {
       readonly type: 'startup';
       readonly found: FoundAddressState;
-      readonly isMoved?: boolean;
+      readonly announces?: boolean;
       readonly silentMs?: number;
     }
   /**

@@ -5,7 +5,7 @@ import { applyTracking } from './apply-tracking.ts';
 import { newProbing } from './duplicate-address-detection.ts';
 import { assumeScriptsHealthy } from './evaluate-trackers.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import { newInstance } from './instance-state.ts';
+import { type Instance, newInstance } from './instance-state.ts';
 import { canKeepAddresses, changesMac, isSameRouter } from './reconfigure-instance.ts';
 import type { RouterDraft } from './router-draft.ts';
 import type { RouterEvent } from './router-state.ts';
@@ -39,13 +39,18 @@ export function reconfigureRouter(draft: RouterDraft, event: Extract<RouterEvent
   for (const setup of added) {
     const loopbackLifetimeMs = silentMs[setup.name];
     const before = continuingMasters.get(setup.name);
-    const isMoved = before !== undefined && changesMac(before, setup);
-    const startup = { type: 'startup', found: getFoundState(setup), isMoved } as const;
+    const announces = before !== undefined && (changesMac(before.setup, setup) || owesAnnouncement(before));
+    const startup = { type: 'startup', found: getFoundState(setup), announces } as const;
     draft.dispatch(
       setup.name,
       loopbackLifetimeMs === undefined ? startup : { ...startup, silentMs: loopbackLifetimeMs },
     );
   }
+}
+
+/** The timers end with the old instance, and a takeover may not have announced anything yet. */
+function owesAnnouncement({ announceAtMs, reclaimAtMs }: Instance): boolean {
+  return announceAtMs.length > 0 || reclaimAtMs !== null;
 }
 
 /** Creates an instance, or updates it if its settings have changed. */
@@ -65,27 +70,24 @@ function startProbing(draft: RouterDraft, setups: readonly InstanceSetup[], know
 
 /**
  * Stops the instances that were removed or have become a different virtual router.
- * @returns the old settings, by instance name, of the MASTERs that keep their VIPs while they become a different
- * virtual router
+ * @returns the MASTERs that keep their VIPs while they become a different virtual router, by name
  */
-function removeObsoleteInstances(
-  draft: RouterDraft,
-  setups: readonly InstanceSetup[],
-): ReadonlyMap<string, InstanceSetup> {
+function removeObsoleteInstances(draft: RouterDraft, setups: readonly InstanceSetup[]): ReadonlyMap<string, Instance> {
   const newSetupsByName = new Map(setups.map((setup) => [setup.name, setup]));
   const cause = 'removed from the configuration';
   const ending = draft.list().filter(({ setup }) => {
     const after = newSetupsByName.get(setup.name);
     return after === undefined || !isSameRouter(setup, after);
   });
-  const continuingMasters = new Map<string, InstanceSetup>();
-  for (const { setup, state } of ending) {
+  const continuingMasters = new Map<string, Instance>();
+  for (const instance of ending) {
+    const { setup, state } = instance;
     const after = newSetupsByName.get(setup.name);
     const configured = draft.addedVips.get(setup.name)?.setup ?? setup;
     const staysMaster = state === 'MASTER' && after !== undefined && canKeepAddresses(configured, after);
     if (state !== 'INIT') draft.dispatch(setup.name, { type: 'shutdown', release: !staysMaster, cause });
     draft.instances.delete(setup.name);
-    if (staysMaster) continuingMasters.set(setup.name, setup);
+    if (staysMaster) continuingMasters.set(setup.name, instance);
   }
   return continuingMasters;
 }

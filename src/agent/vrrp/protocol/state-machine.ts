@@ -210,13 +210,17 @@ function expireLameDuck(instance: Instance, nowMs: number): Step {
 }
 
 /** Handles the Startup event of RFC 9568 section 6.4.1. */
-function onStartup(instance: Instance, { found, silentMs, isMoved = false }: EventOf<'startup'>, nowMs: number): Step {
+function onStartup(
+  instance: Instance,
+  { found, silentMs, announces = false }: EventOf<'startup'>,
+  nowMs: number,
+): Step {
   const lameDuck = silentMs === undefined ? null : { untilMs: nowMs + silentMs };
   const updated: Instance = { ...instance, holdsAddresses: found !== 'absent', lameDuck };
   const { setup, faults: startupFaults } = instance;
   if (startupFaults.length > 0)
     return chain(releaseAddresses(updated), (next) => becomeInactive(next, 'FAULT', nowMs, startupFaults.join(', ')));
-  if (found === 'fresh') return adoptMaster(updated, nowMs, isMoved); // Extension: hitless restart.
+  if (found === 'fresh') return adoptMaster(updated, nowMs, announces); // Extension: hitless restart.
   // The address owner becomes MASTER immediately.
   if (updated.priority === 255 && setup.syncGroup === null && updated.waitingFor === null)
     return becomeMaster(updated, nowMs, 'address owner (priority 255)');

@@ -69,11 +69,11 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 /**
  * Continues as MASTER after a restart of the VRRP process, so that peers and clients see no change. This function is
  * used if the previous process renewed the VIP lifetimes shortly before the restart.
- * @param isMoved - true if the VIPs move to another MAC address and must therefore be announced
+ * @param announces - whether the neighbours may not know where the VIPs are
  */
-export function adoptMaster(instance: Instance, nowMs: number, isMoved: boolean): Step {
+export function adoptMaster(instance: Instance, nowMs: number, announces: boolean): Step {
   const kept = (next: Instance): Step => ({ instance: startMasterTimers(next, nowMs), effects: addAddresses(next) });
-  const held = chain(send(instance, nowMs), isMoved ? (next) => takeAddresses(next, nowMs) : kept);
+  const held = chain(send(instance, nowMs), announces ? (next) => takeAddresses(next, nowMs) : kept);
   const cause = 'adopted the VIPs after a restart or reconfiguration';
   return { instance: enterState(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
 }
