@@ -68,6 +68,12 @@ describe('the state of a realserver', () => {
     expect(log.slice(log.indexOf('restarts'), log.indexOf('ENDS: web1'))).not.toContain('IPVS');
   });
 
+  it.each([false, true])('does not come from start: up for a dead standby (fail-open: %s)', async (failsOpen) => {
+    const edits = [setWeb({ start: 'up' })];
+    const log = await play({ directors: 1, hasPools: true, failsOpen, edits }, outage(0, 70, ...WEBS), restart(30));
+    expect(log.slice(log.indexOf('restarts'), log.indexOf('ENDS: web1'))).not.toContain(':80 weight');
+  });
+
   it('does not come from the fail-open of another service after a restart', () => {
     const edit = ({ services }) => {
       services.more = { ...services.web, listen: [`${VIP}:82`] };

@@ -68,7 +68,9 @@ export function buildInitialStates(
   const weights = getKernelWeights(config, table);
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
-  const standbys = selectRealservers(config, (_service, { standby }) => standby === true);
+  // `start: up` would bring in a standby without a result. If one that is needed has no weight, it is down.
+  const needy = new Set(config.services.filter((service) => service.start === 'up' && needsStandbys(service, table)));
+  const standbys = selectRealservers(config, (service, { standby }) => standby === true && !needy.has(service));
   const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
   const removing = listRemovingWithSuspects(config);
   const { destinations } = plan;
@@ -103,6 +105,13 @@ export function buildInitialStates(
 /** Only a realserver that had the role, or that served, is presumed to have it. For the others, the first result decides. */
 function hadRole(previous: ReturnType<PreviousHealthLookup>, weight: KernelWeight): boolean {
   return previous?.hasRole ?? (typeof weight === 'number' && weight > 0);
+}
+
+function needsStandbys(service: ServiceConfig, table: KernelWeights): boolean {
+  const healthy = service.realservers.filter(
+    (own) => !own.standby && table.ofRealserver(service, own).some(Boolean) && !table.isKeptByFailOpen(service, own),
+  );
+  return healthy.reduce((sum, { weight }) => sum + weight, 0) < service.quorum.weight;
 }
 
 function selectRealservers(
