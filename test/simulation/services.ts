@@ -30,7 +30,8 @@ export const readConfig = memoize(({ config, self }) => {
     ...processes,
     ...services,
   ]);
-  const scripts = config.scripts.filter(({ name }) => trackers.some((own) => (own.name ?? own) === name));
+  const tracked = tracks.flatMap(({ scripts = [] }) => scripts.map((own) => own.name ?? own));
+  const scripts = config.scripts.filter(({ name }) => tracked.includes(name));
   return {
     services,
     byVip: Map.groupBy(services, ({ vip }) => vip),
