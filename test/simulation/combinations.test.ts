@@ -176,6 +176,37 @@ describe('a trial', () => {
     );
   });
 
+  it.each([
+    ['a service', breakRole, ['api1']],
+    [
+      'the normal realservers',
+      ({ services }) =>
+        services.web.realservers
+          .slice(0, 2)
+          .map((own) => Object.assign(own, { checks: [{ tcp: CLOSED_PORT, role: true }] })),
+      WEBS.slice(0, 2),
+    ],
+  ])(
+    'that breaks %s is not excused by the same fault on one of two other directors',
+    async (_what, mistake, realservers) => {
+      const refusal = { type: 'refusal', director: 3, atS: 0, forS: 40, realservers };
+      const log = await play({ directors: 3, hasPools: true }, refusal, trial(null, { mistake, atS: 10 }));
+      expect(log).not.toContain('generation 2 is confirmed');
+    },
+  );
+
+  it.each([
+    ['lvsctl on the BACKUP', 2, 'operator: lb2 fails'],
+    ['the agent of a single director', 1, 'service api lost its quorum'],
+  ])('that breaks a check while no realserver has the role is undone by %s', async (_who, directors, text) => {
+    const mistake = ({ services }) => Object.assign(services.api.checks[0], { tcp: CLOSED_PORT });
+    const election = { type: 'switchover', primary: 'no realserver', atS: 0, forS: 30 };
+    const requests = directors === 1 ? 1 : 20;
+    expect(await play({ directors, hasPools: true }, election, trial(null, { mistake, requests, atS: 15 }))).toContain(
+      text,
+    );
+  });
+
   it.each(['vrrp', 'bgp'])('that repairs a tracker on a director survives the takeover, with %s', async (kind) => {
     const mistake = ({ scripts }) => scripts.proxy.run.push(TYPO);
     const edits = [({ check_defaults: defaults }) => Object.assign(defaults, { interval: '5s' })];

@@ -180,10 +180,10 @@ export class Rollouts {
     const { findings, views } = this.#verifyState(config);
     const unchanged = views.flatMap((view) => (view.state?.config.hash === hash ? [] : view.director));
     const heldInstances = isHeld ? [config.instances[0].name] : [];
-    const update = { director, config, unchanged, heldInstances };
+    const update = { director, config, unchanged, views, heldInstances };
     return {
       pending: findings.filter((own) => own.severity === 'not-verified' && own.director === director),
-      regressions: [...findRegressions(baseline, update, findings), ...findLostRoles(baseline, update, views)],
+      regressions: [...findRegressions(baseline, update, findings), ...findLostRoles(baseline, update)],
     };
   }
 

@@ -69,7 +69,9 @@ export function buildInitialStates(
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
   // `start: up` would bring in a standby without a result. If one that is needed has no weight, it is down.
-  const needy = new Set(config.services.filter((service) => service.start === 'up' && needsStandbys(service, table)));
+  const needy = new Set(
+    config.services.filter((service) => service.start === 'up' && lacksNormalQuorum(service, table)),
+  );
   const standbys = selectRealservers(config, (service, { standby }) => standby === true && !needy.has(service));
   const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
   const removing = listRemovingWithSuspects(config);
@@ -107,7 +109,7 @@ function hadRole(previous: ReturnType<PreviousHealthLookup>, weight: KernelWeigh
   return previous?.hasRole ?? (typeof weight === 'number' && weight > 0);
 }
 
-function needsStandbys(service: ServiceConfig, table: KernelWeights): boolean {
+function lacksNormalQuorum(service: ServiceConfig, table: KernelWeights): boolean {
   const healthy = service.realservers.filter(
     (own) => !own.standby && table.ofRealserver(service, own).some(Boolean) && !table.isKeptByFailOpen(service, own),
   );

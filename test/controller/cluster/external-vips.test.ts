@@ -71,7 +71,7 @@ describe('the verification', () => {
 describe('an apply', () => {
   function listRegressions(before) {
     const baseline = { config: before, views: [view('lb1'), view('lb2')], findings: [], directors: ['lb1', 'lb2'] };
-    const update = { director: 'lb1', config, unchanged: [], heldInstances: [] };
+    const update = { director: 'lb1', config, unchanged: [], views: pair(null, null), heldInstances: [] };
     return findRegressions(baseline, update, verifyState(config, pair(null, null))).map(({ code }) => code);
   }
 

@@ -185,7 +185,7 @@ export class ApplyVerifier {
       const unchanged = views.flatMap((view) =>
         isRead(view) && view.state.config.hash === run.shared.configHash ? [] : [view.director],
       );
-      return { director, config, unchanged, heldInstances };
+      return { director, config, unchanged, views, heldInstances };
     };
     const judge = ({ findings, views }: Verification): VerificationFinding[] => {
       if (!isUpdated(views)) return [];
@@ -202,7 +202,7 @@ export class ApplyVerifier {
       onWait: ({ message }) => reportActivity(run, host, `verifying the director: ${message}`),
     });
     if (!isUpdated(state.views)) return { ...state, findings: [] };
-    const regressions = [...judge(state), ...findLostRoles(baseline, describeUpdate(state.views), state.views)];
+    const regressions = [...judge(state), ...findLostRoles(baseline, describeUpdate(state.views))];
     if (regressions.length > 0) return { ...state, findings: regressions };
     const paths = await this.#verifyPaths(run, access, state.views, [director]);
     const isUnprobed = (finding: VerificationFinding): boolean =>

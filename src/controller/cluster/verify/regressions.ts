@@ -33,8 +33,10 @@ export interface UpdatedDirector {
   readonly director: string;
   /** The new configuration. */
   readonly config: Config;
-  /** The directors that still run the previous configuration. A fault that they have too has another cause. */
+  /** The directors that still run the previous configuration. A fault that they all have too has another cause. */
   readonly unchanged: readonly string[];
+  /** The state of all directors after the update. */
+  readonly views: Verification['views'];
   /** The instances that are not expected to hear their MASTER yet. */
   readonly heldInstances: readonly string[];
 }
@@ -45,18 +47,16 @@ export function findRegressions(
   update: UpdatedDirector,
   findings: readonly VerificationFinding[],
 ): VerificationFinding[] {
-  const unrelatedFaults = new Set(
-    findings.flatMap((finding) =>
-      finding.service !== null && update.unchanged.includes(finding.director ?? '') ? [toSubjectKey(finding)] : [],
-    ),
-  );
+  const faults = new Set(findings.map((finding) => toFaultKey(finding.director, finding)));
+  const isUnrelated = (finding: VerificationFinding): boolean =>
+    isSharedByUnchanged(update, finding.service, (director) => faults.has(toFaultKey(director, finding)));
   return findings.filter((finding) => {
     if (finding.director !== null && finding.director !== update.director) return false;
     if (finding.severity !== 'failure' && !hasCode(finding, 'state.realserver_down')) return false;
     // A new announcement may belong to directors that have not been updated yet.
     if (hasCode(finding, 'state.not_announced') && update.unchanged.length > 0) return false;
     // Peer sync may need both directors to be updated, for example for a new address.
-    if (hasCode(finding, 'state.peer_not_heard') || unrelatedFaults.has(toSubjectKey(finding))) return false;
+    if (hasCode(finding, 'state.peer_not_heard') || isUnrelated(finding)) return false;
     return finding.service === null
       ? isNewDirectorFault(baseline, update, finding)
       : isNewServiceFault(baseline, update, finding);
@@ -67,35 +67,47 @@ export function findRegressions(
  * Finds the services whose traffic the change has sent to the standbys, because no other realserver has the role. A
  * denied role is no fault, so the verification has no finding for it.
  */
-export function findLostRoles(
-  baseline: Baseline,
-  update: UpdatedDirector,
-  views: Verification['views'],
-): VerificationFinding[] {
-  const { director, config, unchanged } = update;
+export function findLostRoles(baseline: Baseline, update: UpdatedDirector): VerificationFinding[] {
+  const { director, config, views } = update;
   const state = findReadState(views, director);
   const usesStandbys = (own: AgentState | null, service: string): boolean =>
     own !== null && findStandbys(own, service)?.since != null;
   return config.services.flatMap((service) => {
     const previous = service.failBack && findPreviousService(baseline.config, service);
     if (previous === undefined || state === null || !usesStandbys(state, service.name)) return [];
-    const others = [
-      ...findReferenceDirectors(baseline, director, previous.name).map((name) => findReadState(baseline.views, name)),
-      ...unchanged.map((name) => findReadState(views, name)),
-    ];
+    const isUsing = (all: Verification['views']) => (name: string) =>
+      usesStandbys(findReadState(all, name), previous.name);
+    const isUnrelated =
+      findReferenceDirectors(baseline, director, previous.name).some(isUsing(baseline.views)) ||
+      isSharedByUnchanged(update, previous.name, isUsing(views));
     const denied = state.checks.find(
       ({ service: name, verdict, realserver }) =>
         name === service.name && verdict === 'no-role' && !isListed(findStandbys(state, name)?.realservers, realserver),
     );
-    if (denied === undefined || others.some((own) => usesStandbys(own, previous.name))) return [];
+    if (denied === undefined || isUnrelated) return [];
     const { realserver, lastError, check } = denied;
     const message = `service ${service.name} uses its standbys on ${director}, because ${realserver} does not have the role: ${lastError ?? check}`;
     return createStateFinding('state.role_lost', { director, service: service.name, realserver }, message);
   });
 }
 
-function toSubjectKey({ code, service, realserver }: VerificationFinding): string {
-  return JSON.stringify([code, service, realserver]);
+/** One director that is well with the previous configuration shows that the fault may come from the change. */
+function isSharedByUnchanged(
+  { unchanged, views }: UpdatedDirector,
+  service: string | null,
+  hasFault: (director: string) => boolean,
+): boolean {
+  if (service === null || !unchanged.some(hasFault)) return false;
+  return unchanged.every((director) => {
+    const state = findReadState(views, director);
+    return hasFault(director) || state === null || !listChecked(state).has(service);
+  });
+}
+
+const listChecked = memoize(({ checks }: AgentState) => new Set(checks.map(({ service }) => service)));
+
+function toFaultKey(director: string | null, { code, service, realserver }: VerificationFinding): string {
+  return JSON.stringify([director, code, service, realserver]);
 }
 
 function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
@@ -148,9 +160,11 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
   const wasUnusable = inService.some((earlier) =>
     hasCode(earlier, 'state.no_healthy_realserver', 'state.table_not_programmed'),
   );
-  if (references.length === 0 || (wasUnusable && !wasRecovering(baseline, references, previous.name))) return false;
-  if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return !wasUnusable;
   const realserver = findPreviousRealserver(previous, service, finding.realserver);
+  const wasPassing = hasCode(finding, 'state.realserver_down') && passedChecks(inService, realserver);
+  const isOldOutage = wasUnusable && !wasPassing && !wasRecovering(baseline, references, previous.name);
+  if (references.length === 0 || isOldOutage) return false;
+  if (hasCode(finding, 'state.no_healthy_realserver', 'state.table_not_programmed')) return !wasUnusable;
   const ofRealserver = inService.filter((earlier) => earlier.realserver === null || earlier.realserver === realserver);
   // A new realserver that fails its check gets no traffic, so it makes nothing worse.
   if (hasCode(finding, 'state.realserver_down'))
@@ -162,6 +176,11 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
     listEarlier(null).some(({ code }) => code === 'path.probe_unsupported' || code === 'path.not_tested') ||
     ofRealserver.some(({ code }) => code === 'path.probe_skipped');
   return !wasUntested || describePath(previous, realserver) !== describePath(service, finding.realserver);
+}
+
+/** A realserver can pass its checks while its service is unusable, because it is drained or lacks the role. */
+function passedChecks(ofService: readonly VerificationFinding[], realserver: string | undefined): boolean {
+  return !ofService.some((own) => own.realserver === realserver || hasCode(own, 'state.table_not_programmed'));
 }
 
 /** Whether checks of the service were passing again, so that a new failure is not the old fault. */
