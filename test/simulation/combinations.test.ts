@@ -74,6 +74,35 @@ describe('the state of a realserver', () => {
     expect(log.slice(log.indexOf('restarts'), log.indexOf('ENDS: web1'))).not.toContain(':80 weight');
   });
 
+  it('does not come from start: up for a dead one that has the role', () => {
+    const edit = ({ services }) => {
+      services.api.start = 'up';
+      services.api.checks[0] = { tcp: 81, warmup: '20s' };
+    };
+    return play(
+      { directors: 1, hasPools: true, edits: [edit] },
+      { type: 'page', atS: 20, forS: 70, realservers: ['api1'] },
+      restart(60),
+    );
+  });
+
+  it('stays in fail-open across a restart beside a file check', () => {
+    const edits = [({ services }) => services.web.checks.push({ file: '/up' })];
+    return play({ directors: 1, edits }, outage(0, 70, ...WEBS), restart(30));
+  });
+
+  it('lets a new primary serve before its changed check has run', async () => {
+    const edit = ({ services }) => Object.assign(services.api.checks[0], { warmup: '60s', timeout: '900ms' });
+    const change = { type: 'apply', atS: 0, forS: 60, count: 1, edits: [edit] };
+    const log = await play({ directors: 1, hasPools: true }, change, {
+      type: 'switchover',
+      primary: 'web3',
+      atS: 0,
+      forS: 60,
+    });
+    expect(log).toMatch(/10.9.1.23:81 weight 1 .*\(web3 has the role\)/);
+  });
+
   it('does not come from the fail-open of another service after a restart', () => {
     const edit = ({ services }) => {
       services.more = { ...services.web, listen: [`${VIP}:82`] };

@@ -68,11 +68,14 @@ export function buildInitialStates(
   const weights = getKernelWeights(config, table);
   const afterMs = new Map(config.services.map(({ name, onFail }) => [name, onFail.afterMs]));
   const getMissingMs = (service: string): number | null => (getPrevious === null ? (afterMs.get(service) ?? 0) : null);
-  // `start: up` would bring in a standby without a result. If one that is needed has no weight, it is down.
   const needy = new Set(
     config.services.filter((service) => service.start === 'up' && lacksNormalQuorum(service, table)),
   );
-  const standbys = selectRealservers(config, (service, { standby }) => standby === true && !needy.has(service));
+  // A replica or a standby has no weight even if it is healthy. `start: up` would bring it in without a result, so it
+  // then counts as down, unless it is a standby that is not needed.
+  const reserves = selectRealservers(config, (service, { standby, checks }) =>
+    standby ? !needy.has(service) : service.start !== 'up' && checks.some(({ role }) => role),
+  );
   const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
   const removing = listRemovingWithSuspects(config);
   const { destinations } = plan;
@@ -85,12 +88,13 @@ export function buildInitialStates(
     const id = toRealserverKey(service, realserver);
     const [weight, previous] = [weights.get(id), getPrevious?.(service, realserver)];
     const { ordinary, roles } = splitRoleProbes(plan, probes);
-    // A replica, a standby or a suspect has no weight even if it is healthy.
-    const mayBeHealthy = roles.length > 0 || standbys.has(id) || (weight === 0 && removing.has(service));
+    const mayBeHealthy = reserves.has(id) || (weight === 0 && removing.has(service));
     const inferred = inferFromWeight(weight, getMissingMs(service), mayBeHealthy);
     const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
-    merge(ordinary, failing.has(id) ? { ...initial, verdict: 'down' } : initial);
+    // Fail-open keeps no realserver whose `file` check fails.
+    const isFailing = (key: string) => failing.has(id) && plan.probes.get(key)?.check.kind !== 'file';
+    for (const key of ordinary) merge([key], isFailing(key) ? { ...initial, verdict: 'down' } : initial);
     if (initial.verdict === 'up' && hadRole(previous, weight)) merge(roles, initial);
   }
   const startingUp = new Set(config.services.filter(({ start }) => start === 'up').map(({ name }) => name));

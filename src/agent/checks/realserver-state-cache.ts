@@ -132,6 +132,7 @@ export class RealserverStateCache {
       name: label,
       verdict,
       ...(roles.length > 0 && { role: prober.getCombinedHealth(roles).verdict }),
+      ...(roles.length > 0 && roles.every((key) => hasPassed(prober.getState(key))) && { hasShownRole: true }),
       ...(denial?.lastError && { roleError: denial.lastError }),
       ...(destination.standby && { isStandby: true }),
       ...(doubt && { doubt }),
@@ -182,6 +183,10 @@ function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
 
 function isRecovering(state: ProbeSummary): boolean {
   return state?.verdict === 'down' && state.contraryResults > 0;
+}
+
+function hasPassed(state: ProbeSummary): boolean {
+  return state?.verdict === 'up' && !isPresumedUp(state);
 }
 
 /** Whether the status is `up` although no probe has passed yet. Only a successful probe sets the latency. */

@@ -43,6 +43,8 @@ export interface ServiceMember {
   readonly verdict: HealthStatus;
   /** The result of the role checks, if it has any. */
   readonly role?: HealthStatus;
+  /** Set if each role check has passed a probe, and is not only presumed up. */
+  readonly hasShownRole?: true;
   /** Why a role check is down. Absent until a probe has failed. */
   readonly roleError?: string;
   readonly isStandby?: true;
@@ -111,12 +113,12 @@ export function updateServiceHealth(
   nowMs: number,
 ): ServiceHealth {
   const undrained = listEligible(members);
-  // A presumed result keeps a realserver in service or in reserve, but does not bring it in. It may come from another service.
+  // A presumed result keeps a realserver in service or in reserve. It may come from another service, so it brings in only
+  // a realserver that has just answered that it has the role.
+  const isKnown = ({ name, isPresumedUp, hasShownRole }: ServiceMember): boolean =>
+    !isPresumedUp || hasShownRole || before.servingSince.has(name) || before.waiting.has(name);
   const isUp = (member: ServiceMember): boolean =>
-    hasRole(member) &&
-    (member.verdict === 'up'
-      ? !member.isPresumedUp || before.servingSince.has(member.name) || before.waiting.has(member.name)
-      : member.verdict === 'unknown' && rules.startsUp);
+    hasRole(member) && (member.verdict === 'up' ? isKnown(member) : member.verdict === 'unknown' && rules.startsUp);
   const candidates = undrained.filter((member) => hasRole(member) && !member.isDeliberate);
   const opened = updateFailOpen(before.failOpen, rules.failOpen, candidates, nowMs);
   const failOpen = opened.open && standbysSuffice(rules, undrained, isUp) ? { ...opened, open: null } : opened;
