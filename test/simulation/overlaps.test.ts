@@ -144,6 +144,26 @@ it.each(['vrrp', 'sync-group'].flatMap((kind) => [true, false].map((preempts) =>
   },
 );
 
+it('preempts a MASTER that receives no advertisements only once', async () => {
+  const edits = [({ vrrp }) => Object.assign(vrrp.public, { prefer: ['lb2', 'lb1'] })];
+  const stop = { type: 'power', director: 2, atS: 0, forS: 10, isSlow: false };
+  const { holders } = await play(
+    { preempts: true, hasClients: false, edits },
+    stop,
+    cut(1, 5, 80, 'VRRP packets', 'in'),
+  );
+  expect(holders).toEqual(['lb1', 'lb1 lb2', 'lb1']);
+});
+
+it('does not let a preferred BACKUP that receives nothing displace the MASTER', async () => {
+  const { holders } = await play(
+    { preempts: true, hasFastChecks: true },
+    cut(1, 0, 4),
+    cut(1, 6, 30, 'everything', 'in'),
+  );
+  expect(holders.slice(0, holders.lastIndexOf('lb2'))).not.toContain('lb1');
+});
+
 it('settles a contest of two MASTERs beside a third one that hears nothing', async () => {
   const handOver = { type: 'handOver', atS: 12, forS: 1 };
   const { holders } = await play(

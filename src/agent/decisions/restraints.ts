@@ -9,6 +9,7 @@ import type { AgentView } from './agent-view.ts';
 import type { GroupRating } from './automatic-step-down.ts';
 import { type LocalGroup, listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
+import type { RivalDecision } from './rivals.ts';
 import { hasAny, isSick, isWorse, readStanding, servesNothing } from './standing.ts';
 
 export interface RestraintDecision {
@@ -25,12 +26,16 @@ interface Situation {
   readonly reports: readonly InstanceReport[];
   /** The peers that are in contact and report that they are MASTER. */
   readonly masters: readonly Peer[];
+  /** Whether the MASTER has recently ignored this director's advertisements. */
+  readonly isIgnored: boolean;
 }
 
+/** @param ignored - the instances whose MASTER has recently ignored their advertisements (rivals.ts) */
 export function decideRestraints(
   view: AgentView,
   ratings: ReadonlyMap<string, GroupRating>,
   before?: RestraintDecision,
+  ignored?: RivalDecision['ignored'],
 ): RestraintDecision {
   const { nowMs, stored, vrrp } = view;
   const receivesAdverts = vrrp.instances.some(
@@ -45,7 +50,8 @@ export function decideRestraints(
   for (const group of listLocalGroups(stored)) {
     const reports = group.members.flatMap(({ name }) => byName.get(name) ?? []);
     const masters = peers.filter(({ lastMessage }) => hasAny(lastMessage?.masters, group.members[0]?.ids ?? []));
-    const situation = { group, rating: ratings.get(group.id), reports, masters };
+    const isIgnored = group.members.some(({ name }) => ignored?.has(name));
+    const situation = { group, rating: ratings.get(group.id), reports, masters, isIgnored };
     if (isMasterCutOff(view, situation)) suspectedMs.set(group.id, before?.suspectedMs.get(group.id) ?? nowMs);
     const restraint = {
       ...choosePriority(view, situation),
@@ -67,12 +73,16 @@ function choosePriority({ vrrp, peers, nowMs }: AgentView, { group, rating, repo
   const [isUnproven, doubt, obstacles] = [vrrp.unproven.has(name), vrrp.doubts.get(name), rating?.obstacles ?? []];
   const fails =
     findObstacle(obstacles, 'no-quorum', 'table-failed') || (isUnproven && findObstacle(obstacles, 'unconfirmed'));
+  const isMaster = reports.some(({ state }) => state === 'MASTER');
   const mayHaveRival = masters.length > 0 || !peers.all.every((peer) => isInContact(peer, nowMs));
-  const isSickMaster = isSick(obstacles) && mayHaveRival && reports.some(({ state }) => state === 'MASTER');
+  // An unproven BACKUP may be about to take over, and its first advertisement can displace a MASTER.
+  const isFailing = isMaster
+    ? (doubt && fails) || (isSick(obstacles) && mayHaveRival)
+    : isUnproven && findObstacle(obstacles, 'no-quorum', 'table-failed', 'tracker-down');
   return {
     ...(isUnproven && { isUnproven }),
     ...(doubt?.isQuiet && { isQuiet: true }),
-    ...(((doubt && fails) || isSickMaster) && { isFailing: true }),
+    ...(isFailing && { isFailing: true }),
   };
 }
 
@@ -88,7 +98,7 @@ function choosePreemption(
   if (!mayFail && !isUseless && suspectedMs >= 2 * GRACE_INTERVALS * (reports[0]?.advertIntervalMs ?? 1))
     return { isPreempting: true };
   if (!group.preempts) return {};
-  if (view.isOnTrial) return { isNonPreempting: true };
+  if (view.isOnTrial || situation.isIgnored) return { isNonPreempting: true };
   // The others preempt only after a failure of the MASTER, which cannot wait.
   const isPreferred = group.members.some(({ priority, speakers }) =>
     speakers.some((other) => other.priority < priority),

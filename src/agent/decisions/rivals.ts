@@ -19,6 +19,8 @@ const PATIENCE_INTERVALS = 1.5;
 const STALE_CLAIM_MS = 5_000;
 /** A peer's claim and this director's own report are each up to 1 s old, and the next decision follows within 1 s. */
 const REPORT_DELAY_MS = 3_000;
+/** A BACKUP sends nothing, so only another attempt to preempt shows whether the MASTER can hear it again. */
+const RETRY_MS = 300_000;
 
 export interface Rival {
   readonly peer: string;
@@ -28,6 +30,8 @@ export interface Rival {
   readonly hold: Hold | undefined;
   /** Whether the peer has certainly been MASTER without being heard, and has not only hung or died. */
   readonly isUnheard: boolean;
+  /** Set if the peer's advertisements arrive, and it stays MASTER all the same. */
+  readonly isDeaf?: boolean;
   readonly hasSameConfig: boolean;
   /** Set while this director is a BACKUP beside two MASTERs, and for a short time afterwards. */
   readonly awaitsWinner?: true;
@@ -36,6 +40,8 @@ export interface Rival {
 export interface RivalDecision {
   /** By the name of the instance. */
   readonly rivals: ReadonlyMap<string, Rival>;
+  /** The instances that have conceded to a MASTER that does not hear them. Each waits before it preempts again. */
+  readonly ignored: ReadonlyMap<string, { readonly peer: string; readonly untilMs: number }>;
   readonly messages: readonly ToVrrp[];
 }
 
@@ -63,7 +69,23 @@ export function decideRivals(
     const cause = `${rival.peer} is MASTER too, and its advertisements do not arrive`;
     if (rival.hold && report?.state === 'MASTER') messages.push({ type: 'concede', instance: name, cause });
   }
-  return { rivals, messages };
+  return { rivals, ignored: listIgnored(view, rivals, before), messages };
+}
+
+function listIgnored(
+  { stored, peers, nowMs }: AgentView,
+  rivals: RivalDecision['rivals'],
+  before: RivalDecision | undefined,
+): RivalDecision['ignored'] {
+  const ignored = new Map<string, { peer: string; untilMs: number }>();
+  for (const { name, ids } of listLocalInstances(stored)) {
+    const rival = rivals.get(name);
+    const entry =
+      rival?.isDeaf && rival.hold ? { peer: rival.peer, untilMs: nowMs + RETRY_MS } : before?.ignored.get(name);
+    const claims = entry && peers.all.find(({ director }) => director === entry.peer)?.lastMessage?.masters;
+    if (entry && nowMs < entry.untilMs && hasAny(claims, ids)) ignored.set(name, entry);
+  }
+  return ignored;
 }
 
 function rate(
@@ -94,7 +116,8 @@ function rate(
     endsAlone: false,
     silentSinceMs: Math.round(vrrp.reported.atMs),
   };
-  return { peer: peer.director, contestMs, hold: givesWay ? hold : undefined, isUnheard, hasSameConfig };
+  const isDeaf = silentMs < patienceMs;
+  return { peer: peer.director, contestMs, hold: givesWay ? hold : undefined, isUnheard, isDeaf, hasSameConfig };
 }
 
 /**

@@ -111,7 +111,12 @@ export class RoleKeeper {
 
   updateRestraints(): void {
     const view = takeSnapshot(this.#options.view);
-    this.#restraints = decideRestraints(view, this.#stepDown?.ratings ?? new Map(), this.#restraints);
+    this.#restraints = decideRestraints(
+      view,
+      this.#stepDown?.ratings ?? new Map(),
+      this.#restraints,
+      this.#rivals?.ignored,
+    );
     // The VRRP process keeps those of the previous supervisor until this one knows the roles.
     if (view.vrrp.reported !== null)
       this.#options.vrrpClient.publish({ type: 'restraints', restraints: this.#restraints.restraints });
