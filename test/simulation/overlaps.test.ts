@@ -164,6 +164,12 @@ it('does not let a preferred BACKUP that receives nothing displace the MASTER', 
   expect(holders.slice(0, holders.lastIndexOf('lb2'))).not.toContain('lb1');
 });
 
+it('lets a sync group preempt while a service has no quorum on any director', async () => {
+  const partition = { type: 'partition', director: 1, atS: 10, forS: 19 };
+  const { moves } = await play({ kind: 'sync-group', preempts: true }, outage(0, 70, ['api1']), partition);
+  expect(moves.at(-1)).toEqual([expect.toSatisfy((second) => second < 40), 'lb1']);
+});
+
 it('settles a contest of two MASTERs beside a third one that hears nothing', async () => {
   const handOver = { type: 'handOver', atS: 12, forS: 1 };
   const { holders } = await play(

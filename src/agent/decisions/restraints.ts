@@ -75,10 +75,10 @@ function choosePriority({ vrrp, peers, nowMs }: AgentView, { group, rating, repo
     findObstacle(obstacles, 'no-quorum', 'table-failed') || (isUnproven && findObstacle(obstacles, 'unconfirmed'));
   const isMaster = reports.some(({ state }) => state === 'MASTER');
   const mayHaveRival = masters.length > 0 || !peers.all.every((peer) => isInContact(peer, nowMs));
-  // An unproven BACKUP may be about to take over, and its first advertisement can displace a MASTER.
+  // A BACKUP that knows of no MASTER may be about to take over, and its first advertisement can displace one.
   const isFailing = isMaster
     ? (doubt && fails) || (isSick(obstacles) && mayHaveRival)
-    : isUnproven && findObstacle(obstacles, 'no-quorum', 'table-failed', 'tracker-down');
+    : isUnproven && masters.length === 0 && findObstacle(obstacles, 'no-quorum', 'table-failed', 'tracker-down');
   return {
     ...(isUnproven && { isUnproven }),
     ...(doubt?.isQuiet && { isQuiet: true }),
