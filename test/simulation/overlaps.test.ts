@@ -144,7 +144,7 @@ it.each(['vrrp', 'sync-group'].flatMap((kind) => [true, false].map((preempts) =>
   },
 );
 
-it('preempts a MASTER that receives no advertisements only once', async () => {
+it('waits before it preempts a MASTER that receives no advertisements again', async () => {
   const edits = [({ vrrp }) => Object.assign(vrrp.public, { prefer: ['lb2', 'lb1'] })];
   const stop = { type: 'power', director: 2, atS: 0, forS: 10, isSlow: false };
   const { holders } = await play(
@@ -161,7 +161,7 @@ it('does not let a preferred BACKUP that receives nothing displace the MASTER', 
     cut(1, 0, 4),
     cut(1, 6, 30, 'everything', 'in'),
   );
-  expect(holders.slice(0, holders.lastIndexOf('lb2'))).not.toContain('lb1');
+  expect(holders).toEqual(['lb1 lb2', 'lb2', 'lb1 lb2', 'lb2', 'lb1']);
 });
 
 it('lets a sync group preempt while a service has no quorum on any director', async () => {

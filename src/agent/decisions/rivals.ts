@@ -138,7 +138,7 @@ function awaitWinner(
   const claimMs = Math.min(first.lastMessage?.atMs ?? 0, second.lastMessage?.atMs ?? 0);
   const hold = {
     instance: name,
-    reason: `${first.director} or ${second.director} to step down, which both report that they are MASTER`,
+    reason: `${first.director} or ${second.director} to step down, because both report that they are MASTER`,
     untilMs: Math.round(claimMs + getPatienceMs(report) + REPORT_DELAY_MS),
     endsAlone: false,
   };
