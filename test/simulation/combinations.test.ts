@@ -236,6 +236,16 @@ describe('a trial', () => {
     );
   });
 
+  it('that replaces the only realserver beside a sorry server checks it without a warm-up', async () => {
+    const addSorry = ({ services }) => Object.assign(services.api, { sorry: { address: MACHINES.sorry[0] } });
+    const mistake = ({ realservers, services }) => {
+      realservers.api1.rip = [MACHINES.low[0]];
+      services.api.checks = [{ tcp: CLOSED_PORT, warmup: '60s' }];
+    };
+    const log = await play({ directors: 1, edits: [addSorry] }, trial(null, { mistake, requests: 1, atS: 15 }));
+    expect(log).toContain('service api lost its quorum');
+  });
+
   it.each(['vrrp', 'bgp'])('that repairs a tracker on a director survives the takeover, with %s', async (kind) => {
     const mistake = ({ scripts }) => scripts.proxy.run.push(TYPO);
     const edits = [({ check_defaults: defaults }) => Object.assign(defaults, { interval: '5s' })];

@@ -25,8 +25,8 @@ export function newWeight({ realservers }) {
 
 export class Rollouts {
   /**
-   * The last trial of each director, as `{hash, before, isRepair, wasAble, wasClean, aliveMs, confirmation}`. `confirmation` is
-   * `sent` or `answered`. The entry ends with the next request that changes the director's configuration.
+   * The last trial of each director, as `#beginTrial` returns it. `confirmation` is `sent` or `answered`. The entry
+   * ends with the next request that changes the director's configuration.
    */
   readonly trials = new Map();
   readonly #cluster: Cluster;
@@ -128,6 +128,7 @@ export class Rollouts {
       isRepair: director.stored.hash === `hash-${stored.generation - 1}-typo` && !running,
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
+      empty: director.setup.services.filter((own) => this.#cluster.listServing(director, own).length === 0),
       wasClean: baseline.findings.length === 0 && baseline.directors.includes(director.name),
       aliveMs: this.#cluster.time.nowMs,
       confirmation: director.stored.hash === stored.hash && !running ? 'sent' : undefined,

@@ -11,7 +11,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
 import { FallbackStore } from './fallback-store.ts';
-import { findSuccessors, type HealthOfService } from './health/carry-over.ts';
+import { type HealthOfService, losesDestination } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
 import { KernelWeights } from './kernel-weights.ts';
@@ -128,9 +128,8 @@ export class HealthChecks {
     this.prober.configure(plan, initial ?? undefined);
     // The earlier results may be out of date, or lost in a restart.
     if (cause === 'return') this.prober.runNewProbes(true);
-    // A realserver that replaces another one may be the only one, so it must not wait for its warm-up.
-    else if (changed.some(([old, next]) => findSuccessors(old, next).size < old.realservers.length))
-      this.prober.runNewProbes();
+    // A destination that replaces another one may be the only one, so it must not wait for its warm-up.
+    else if (changed.some(([old, next]) => losesDestination(old, next))) this.prober.runNewProbes();
   }
 
   /**

@@ -33,6 +33,11 @@ export function findSuccessors(before: ServiceConfig, after: ServiceConfig): Rea
   return successors;
 }
 
+/** Whether a realserver or the sorry server has no successor. */
+export function losesDestination(before: ServiceConfig, after: ServiceConfig): boolean {
+  return findSuccessors(before, after).size < before.realservers.length + Number(before.sorry?.kind === 'host');
+}
+
 export interface HealthOfService {
   readonly service: ServiceConfig;
   readonly health: ServiceHealth;
