@@ -140,6 +140,16 @@ it.each([
   await play({ edits: [setWeb({ scheduler, on_fail: { action } })] }, refusal);
 });
 
+it.each(['0s', '1s'])('keeps a leaving realserver that joins again, with a removal after %s', async (after) => {
+  const settings = setWeb({ on_fail: { action: 'remove', after }, checks: [{ tcp: 80, warmup: '10s' }] });
+  const apply = (atS, edit) => ({ type: 'apply', atS, forS: 1, count: 1, edits: [edit] });
+  const leave = apply(15, ({ services }) => services.web.realservers.shift());
+  const join = apply(17, ({ services }) => services.web.realservers.push({ name: 'web1' }));
+  const log = await play({ directors: 1, edits: [settings] }, leave, join);
+  expect(log).toContain('generation 3 is now active');
+  expect(log).not.toContain('delete-destination');
+});
+
 describe('a reset', () => {
   const resets = [setWeb({ on_fail: { action: 'reset' } })];
 

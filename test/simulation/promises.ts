@@ -314,7 +314,8 @@ export class Promises {
       if (lost !== undefined || (after.hasTrackerTypo && !before.hasTrackerTypo && !after.hasWeights))
         this.break(7, `${own.name} is confirmed with a typo in ${lost ? `a check of ${lost}` : 'a tracker'}`);
     }
-    if (trial.isRepair && undone?.hash === hash && ['worse', 'fault', 'takeover'].includes(undone.cause))
+    const isUndone = undone?.hash === hash && undone !== trial.earlierUndo;
+    if (trial.isRepair && isUndone && ['worse', 'fault', 'takeover'].includes(undone.cause))
       this.break(7, `${own.name} undoes a repair: ${undone.reason}`);
   }
 

@@ -129,6 +129,7 @@ export class Rollouts {
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
       empty: director.setup.services.filter((own) => this.#cluster.listServing(director, own).length === 0),
+      earlierUndo: director.supervisor.components.activeConfig.undone,
       wasClean: baseline.findings.length === 0 && baseline.directors.includes(director.name),
       aliveMs: this.#cluster.time.nowMs,
       confirmation: director.stored.hash === stored.hash && !running ? 'sent' : undefined,

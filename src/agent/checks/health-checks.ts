@@ -185,12 +185,13 @@ export class HealthChecks {
         const keys = this.policies.getProbeKeys(service, realserver);
         const { sinceMs, ...health } = this.prober.getCombinedHealth(keys);
         if (health.verdict === 'up') return { ...health, forMs: nowMs - sinceMs };
-        const states = keys.flatMap((key) => this.prober.getState(key) ?? []);
-        const hasFailed = states.some(({ verdict, lastError }) => verdict === 'down' && lastError !== null);
+        const down = keys.flatMap((key) => this.prober.getState(key) ?? []).filter(({ verdict }) => verdict === 'down');
+        const hasFailed = down.some(({ lastError }) => lastError !== null);
         return {
           ...health,
           forMs: nowMs - sinceMs,
           hasFailed,
+          mayBeHealthy: !hasFailed && !down.some(({ wasRemoved }) => wasRemoved),
           lacksRole: this.getFailures(service, realserver).lacksRole,
         };
       },

@@ -5,10 +5,8 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
-import { buildDesiredTable } from '../ipvs/table/desired-table.ts';
 import { findSuccessors } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, SORRY_SERVER_NAME, splitRoleProbes } from './health/probes-from-config.ts';
 import type { KernelWeights } from './kernel-weights.ts';
@@ -77,7 +75,6 @@ export function buildInitialStates(
     standby ? !needy.has(service) : service.start !== 'up' && checks.some(({ role }) => role),
   );
   const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
-  const removing = listRemovingWithSuspects(config);
   const { destinations } = plan;
   const initialStates = new Map<string, InitialProbeState>();
   const merge = (keys: readonly string[], state: InitialProbeState): void => {
@@ -88,8 +85,7 @@ export function buildInitialStates(
     const id = toRealserverKey(service, realserver);
     const [weight, previous] = [weights.get(id), getPrevious?.(service, realserver)];
     const { ordinary, roles } = splitRoleProbes(plan, probes);
-    const mayBeHealthy = reserves.has(id) || (weight === 0 && removing.has(service));
-    const inferred = inferFromWeight(weight, getMissingMs(service), mayBeHealthy);
+    const inferred = inferFromWeight(weight, getMissingMs(service), reserves.has(id));
     const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
     // Fail-open keeps no realserver whose `file` check fails.
@@ -102,9 +98,9 @@ export function buildInitialStates(
   return ({ key, check }) => {
     if (!initialStates.has(key) && presumedUp.has(key) && !check.role)
       return { verdict: 'unknown', weight: null, forMs: 0, startsUp: true };
-    const { verdict, weight, forMs } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
+    const { weight, ...state } = initialStates.get(key) ?? { verdict: 'unknown', weight: null, forMs: 0 };
     const setsWeight = check.kind === 'script' && check.setsWeight;
-    return { verdict, weight: setsWeight && weight ? Math.ceil(weight) : null, forMs };
+    return { ...state, weight: setsWeight && weight ? Math.ceil(weight) : null };
   };
 }
 
@@ -133,13 +129,6 @@ function selectRealservers(
   );
 }
 
-/** Names the services that can have suspects and delete a failed realserver at once, which a suspect must not suffer. */
-function listRemovingWithSuspects({ services }: Config): ReadonlySet<string> {
-  const inputs = { getHealth: () => ({ verdict: 'down', forMs: 0 }) as const, overrides: [], wallMs: 0 };
-  const table = buildDesiredTable({ services: services.filter(canHaveSuspects) }, inputs);
-  return new Set(table.flatMap(({ name, removed }) => (removed.length > 0 ? name : [])));
-}
-
 type KernelWeight = number | 'missing' | undefined;
 
 function inferFromPrevious(
@@ -147,7 +136,9 @@ function inferFromPrevious(
   weight: KernelWeight,
 ): InitialProbeState | undefined {
   if (previous === undefined || previous.verdict === 'unknown') return undefined;
-  return { verdict: previous.verdict, forMs: previous.forMs, weight: typeof weight === 'number' ? weight : null };
+  const { verdict, forMs } = previous;
+  if (verdict === 'down' && weight === 'missing') return { verdict, forMs, weight: null, wasRemoved: true };
+  return { verdict, forMs, weight: typeof weight === 'number' ? weight : null };
 }
 
 /**
@@ -163,7 +154,7 @@ function inferFromWeight(
   if (typeof weight === 'number' && weight > 0) return { verdict: 'up', weight, forMs: 0 };
   if (weight === undefined || mayBeHealthy) return undefined;
   if (weight === 0) return { verdict: 'down', weight, forMs: 0 };
-  return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs };
+  return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs, wasRemoved: true };
 }
 
 /**
@@ -172,7 +163,8 @@ function inferFromWeight(
  */
 function mergeInitialStates(left: InitialProbeState | undefined, right: InitialProbeState): InitialProbeState {
   if (left === undefined || left.verdict !== right.verdict) return left?.verdict === 'up' ? left : right;
-  return { ...right, weight: Math.max(left.weight ?? 0, right.weight ?? 0), forMs: Math.max(left.forMs, right.forMs) };
+  const [weight, forMs] = [Math.max(left.weight ?? 0, right.weight ?? 0), Math.max(left.forMs, right.forMs)];
+  return { ...left, ...right, weight, forMs };
 }
 
 /**

@@ -61,7 +61,7 @@ export interface ProberOptions {
 }
 
 /** Initial state of a probe that has not run yet. */
-export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight' | 'startsUp'> {
+export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight' | 'startsUp' | 'wasRemoved'> {
   /** For how long the probe is known to have had this health status, in ms. */
   readonly forMs: number;
 }

@@ -44,6 +44,8 @@ export interface CheckState {
   readonly verdict: HealthStatus;
   /** Set if the realserver gets traffic while the status is `unknown` (`start: up`). */
   readonly startsUp?: true;
+  /** Set if the check started as down, and its realserver was missing from the IPVS table. */
+  readonly wasRemoved?: true;
   /** Set for a role check, whose gain is as urgent as its loss. */
   readonly isRole?: true;
   /** Set if the first result replaces the initial status, whatever `retries` and `rise` say. */

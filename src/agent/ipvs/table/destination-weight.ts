@@ -71,11 +71,11 @@ function ramp(fullWeight: number, servedMs: number, { slowStartMs }: ServiceConf
 
 function chooseFailAction(
   { onFail: { action, afterMs } }: ServiceConfig,
-  { verdict, forMs, hasFailed }: RealserverHealth,
+  { verdict, forMs, hasFailed, mayBeHealthy }: RealserverHealth,
   isSticky: boolean,
   isDrained: boolean,
 ): 'removed' | 'reset' | undefined {
-  if (verdict !== 'down') return undefined;
+  if (verdict !== 'down' || mayBeHealthy) return undefined;
   if (action === 'reset') return hasFailed && forMs >= afterMs ? 'reset' : undefined;
   // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
   // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).

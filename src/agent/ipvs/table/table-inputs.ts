@@ -11,6 +11,8 @@ export interface RealserverHealth {
   readonly weight?: number | null;
   /** Whether a probe has failed. After a restart, a realserver with weight 0 is down without that. */
   readonly hasFailed?: boolean;
+  /** Whether no probe has failed, and it is still in the table. A suspect or a leaving realserver also has weight 0. */
+  readonly mayBeHealthy?: boolean;
   /** Whether a role check is not up. */
   readonly lacksRole?: boolean;
 }
