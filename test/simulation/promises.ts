@@ -319,16 +319,15 @@ export class Promises {
       this.break(7, `${own.name} undoes a repair: ${undone.reason}`);
   }
 
-  #checkRefusals(own, { before, empty }) {
+  #checkRefusals(own, { before }) {
     const cluster = this.#cluster;
     for (const service of own.setup.services) {
       const text = `${own.name} refuses the clients of ${service.id} because of an unconfirmed configuration`;
       const old = before.services.find(({ id }) => id === service.id);
       const isEmpty = cluster.claims(own, service.vip) && cluster.listServing(own, service).length === 0;
-      // If the director knew of no realserver with the role, a wrong role check looks like a failover that goes on.
-      const isEvident = (member) => (empty.includes(old) ? member.hasOrdinaryTypo : member.hasTypo);
       const hasFailed =
-        service.members.every((member) => !cluster.passes(own, member)) && service.members.some(isEvident);
+        service.members.every((member) => !cluster.passes(own, member)) &&
+        service.members.some(({ hasTypo }) => hasTypo);
       if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > REACTION_MS)
         this.break(7, text);
     }

@@ -128,7 +128,6 @@ export class Rollouts {
       isRepair: director.stored.hash === `hash-${stored.generation - 1}-typo` && !running,
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
-      empty: director.setup.services.filter((own) => this.#cluster.listServing(director, own).length === 0),
       earlierUndo: director.supervisor.components.activeConfig.undone,
       wasClean: baseline.findings.length === 0 && baseline.directors.includes(director.name),
       aliveMs: this.#cluster.time.nowMs,

@@ -62,7 +62,6 @@ function readService(config, groups, destinations) {
       isChecked: checks.some(({ role, kind }) => !role && kind !== 'file'),
       hasRole: checks.some(({ role, kind }) => role && kind !== 'file'),
       hasTypo: typos.length > 0,
-      hasOrdinaryTypo: typos.some(({ role }) => !role),
       probes: destinations
         .filter((own) => own.service === name && own.realserver === realserver.name)
         .flatMap(({ probes }) => probes),

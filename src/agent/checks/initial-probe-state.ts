@@ -149,10 +149,10 @@ function inferFromPrevious(
 function inferFromWeight(
   weight: KernelWeight,
   missingMs: number | null,
-  mayBeHealthy: boolean,
+  isReserve: boolean,
 ): InitialProbeState | undefined {
   if (typeof weight === 'number' && weight > 0) return { verdict: 'up', weight, forMs: 0 };
-  if (weight === undefined || mayBeHealthy) return undefined;
+  if (weight === undefined || isReserve) return undefined;
   if (weight === 0) return { verdict: 'down', weight, forMs: 0 };
   return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs, wasRemoved: true };
 }
