@@ -171,7 +171,9 @@ export class Supervisor {
     const { activeConfig, checks, holdManager, peerSync } = this.components;
     const confirmed = activeConfig.trial?.confirmed;
     if (confirmed === undefined) checks.forgetResults();
-    checks.resets.confirmed = confirmed && selectDirectorConfig(confirmed.config, confirmed.self);
+    const own = confirmed && { config: selectDirectorConfig(confirmed.config, confirmed.self), self: confirmed.self };
+    checks.resets.confirmed = own?.config;
+    checks.confirmedChecks.confirmed = own;
     holdManager.configure(stored);
     peerSync.configure(stored, confirmed?.generation);
   }

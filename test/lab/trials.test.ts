@@ -9,7 +9,7 @@ import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
-import { findVipOwners, lvsctl, situationPath } from './cluster-commands.ts';
+import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -17,7 +17,7 @@ import { LONG, WAIT } from './resync/commands.ts';
 import { readState, URLS, waitUntilReady } from './resync/steps.ts';
 import { DIRECTORS, URL, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
-import { applyToCanary, expectBackupReturns, killAtCanary } from './trial-steps.ts';
+import { applyToCanary, expectBackupReturns, killAtCanary, listWeights } from './trial-steps.ts';
 
 /** The master-down interval is 3.6 s. The rest is for a request that was on its way, and for the neighbours' ARP caches. */
 const TAKEOVER_MS = 4_200;
@@ -182,6 +182,23 @@ describe('with BGP', () => {
       await expect.poll(readCause, WAIT).toBe('worse');
     });
     expect(outagesMs[0]).toBeLessThan(2_000);
+    expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
+    await waitForNextHops(lab(), DIRECTORS);
+  });
+
+  it('keeps no changed check during an outage, whether lvsctl is alive or dead', LONG, async () => {
+    const switchNginx = (verb) =>
+      Promise.all(['web1', 'web2', 'web3'].map((host) => sh(lab(), host, `systemctl ${verb} nginx`)));
+    const readStates = () => Promise.all(DIRECTORS.map((director) => readState(lab(), director)));
+    onTestFinished(() => switchNginx('start'));
+    await switchNginx('stop');
+    await expect.poll(async () => Math.max(...(await readStates()).flatMap(listWeights)), WAIT).toBe(0);
+    const refused = await lvsctl(lab(), ['apply', bad, '--yes']);
+    console.log(refused.stdout, refused.stderr);
+    expect([refused.exitCode, refused.stderr]).toEqual([3, expect.stringContaining('could not be verified')]);
+    await killAtCanary(lab(), bad);
+    await switchNginx('start');
+    await expect.poll(readCause, WAIT).toBe('worse');
     expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
     await waitForNextHops(lab(), DIRECTORS);
   });

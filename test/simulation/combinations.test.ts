@@ -246,6 +246,50 @@ describe('a trial', () => {
     );
   });
 
+  describe.each([
+    ['a role check', 1, { type: 'switchover', primary: 'no realserver', atS: 0, forS: 30 }],
+    ['a check', 0, outage(0, 30, 'api1', 'web3')],
+  ])('that changes %s while no realserver can pass it', (_what, index, fault) => {
+    const change =
+      (keys) =>
+      ({ services }) =>
+        Object.assign(services.api.checks[index], keys);
+    const mistake = change({ tcp: CLOSED_PORT });
+
+    it.each([1, 2])('is not confirmed, with %i directors', async (directors) => {
+      const log = await play({ directors, hasPools: true }, fault, trial(null, { mistake, atS: 15 }));
+      expect(log).toMatch(/fails: no realserver of service api passes its changed (role )?check/);
+    });
+
+    it('is not confirmed at the second attempt either', async () => {
+      const attempts = [10, 25].map((atS) => trial(null, { mistake, atS, forS: 60 }));
+      const log = await play({ directors: 1, hasPools: true }, { ...fault, forS: 50 }, ...attempts);
+      expect(log.match(/fails: no realserver of service api passes/g)).toHaveLength(2);
+    });
+
+    it('is undone by the agent when the confirmed check passes again', async () => {
+      const log = await play({ directors: 1, hasPools: true }, fault, trial(null, { mistake, atS: 15, requests: 1 }));
+      expect(log).toMatch(/ENDS: [\s\S]*was undone.*service api lost its quorum/);
+    });
+
+    it('stays if the new check is right', async () => {
+      const story = trial(change({ timeout: '2s' }), { atS: 15, requests: 1, forS: 40 });
+      expect(await play({ directors: 1, hasPools: true }, fault, story)).not.toContain('lost its quorum (');
+    });
+
+    it('is confirmed if the previous check has never passed either', async () => {
+      const repair = trial(change({ tcp: [80, ROLE_PORT][index] }), { atS: 15 });
+      expect(await play({ hasPools: true, edits: [mistake] }, fault, repair)).not.toContain('fails:');
+    });
+  });
+
+  it('waits for a changed role check of realservers that fail another check', async () => {
+    const mistake = ({ services }) => Object.assign(services.api.checks[1], { tcp: CLOSED_PORT, warmup: '5s' });
+    const failure = { type: 'page', atS: 0, forS: 30, realservers: ['api1', 'web3'] };
+    const log = await play({ hasPools: true }, failure, trial(null, { mistake, atS: 15 }));
+    expect(log).toContain('no realserver of service api passes its changed role check');
+  });
+
   it('that replaces the only realserver beside a sorry server checks it without a warm-up', async () => {
     const addSorry = ({ services }) => Object.assign(services.api, { sorry: { address: MACHINES.sorry[0] } });
     const mistake = ({ realservers, services }) => {

@@ -283,10 +283,11 @@ export class Promises {
     if (trial.confirmation === 'answered' && !hasIt) this.break(7, `${own.name} has lost its confirmed configuration`);
     trial.isDisturbed ||= this.faults.size > 1 || cluster.listingMs > 0;
     if (!trial.isDisturbed && !trial.isJudged) this.#checkVerdict(own, trial);
+    if (trial.confirmation === 'answered' && own.stored.hash === trial.hash) this.#checkProvenChecks(own, trial);
     if (!hasIt || trial.confirmation !== undefined || !own.isRunning) return;
     if (this.#lasts(`${own.name} has a trial`) > REACTION_MS && cluster.time.nowMs - trial.aliveMs > TRIAL_LIMIT_MS)
       this.break(7, `${own.name} stays on an unconfirmed configuration`);
-    if (own.setup.hasCheckTypo && trial.wasAble) this.#checkRefusals(own, trial);
+    if (own.setup.hasCheckTypo) this.#checkRefusals(own, trial);
   }
 
   /** Judges the end of a trial beside which nothing else has happened. */
@@ -319,7 +320,17 @@ export class Promises {
       this.break(7, `${own.name} undoes a repair: ${undone.reason}`);
   }
 
-  #checkRefusals(own, { before }) {
+  /** Also during an outage, checks that have worked must not give way to a typo that would keep the service down. */
+  #checkProvenChecks(own, { proven }) {
+    for (const { id, config, members } of own.setup.services) {
+      const normal = members.filter(({ isStandby, weight }) => !isStandby && weight > 0);
+      const isBroken = !config.onlyWhenMaster && normal.length > 0 && normal.every(({ hasTypo }) => hasTypo);
+      if (isBroken && proven.some((old) => old.id === id))
+        this.break(7, `${own.name} is confirmed with a typo in the checks of all realservers of ${id}`);
+    }
+  }
+
+  #checkRefusals(own, { before, wasAble, served }) {
     const cluster = this.#cluster;
     for (const service of own.setup.services) {
       const text = `${own.name} refuses the clients of ${service.id} because of an unconfirmed configuration`;
@@ -328,8 +339,9 @@ export class Promises {
       const hasFailed =
         service.members.every((member) => !cluster.passes(own, member)) &&
         service.members.some(({ hasTypo }) => hasTypo);
-      if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > REACTION_MS)
-        this.break(7, text);
+      // After an outage, the confirmed checks too need time to notice the recovery.
+      const boundMs = REACTION_MS + (wasAble && served.includes(old) ? 0 : this.bounds.detectionMs);
+      if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > boundMs) this.break(7, text);
     }
   }
 

@@ -1,8 +1,10 @@
 /** Plays `lvsctl apply` against the agents. A run can die at each of its steps. */
 import { findLostRoles, findRegressions } from '../../src/controller/cluster/verify/regressions.ts';
+import { listUnsettledChecks } from '../../src/controller/cluster/verify/service-state.ts';
 import { createSettleTimes } from '../../src/controller/cluster/verify/settle-times.ts';
 import { isNotice } from '../../src/controller/cluster/verify/state-finding.ts';
 import { verifyState } from '../../src/controller/cluster/verify/state-verification.ts';
+import { findUnprovenChecks } from '../../src/controller/cluster/verify/unproven-checks.ts';
 import type { Cluster } from './cluster.ts';
 import { canBeRolledOut, editTopology, findValidConfig, listIncompatibleVips, makeTypo } from './edits.ts';
 import { VIP } from './site.ts';
@@ -128,6 +130,8 @@ export class Rollouts {
       isRepair: director.stored.hash === `hash-${stored.generation - 1}-typo` && !running,
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
+      proven: running ? [] : director.setup.services.filter((service) => hasPassed(service, checks)),
+      served: director.setup.services.filter((service) => this.#cluster.listServing(director, service).length > 0),
       earlierUndo: director.supervisor.components.activeConfig.undone,
       wasClean: baseline.findings.length === 0 && baseline.directors.includes(director.name),
       aliveMs: this.#cluster.time.nowMs,
@@ -154,8 +158,8 @@ export class Rollouts {
       }
       if (!this.#isAlive(run) || !director.answers) return undefined;
       if (director.stored.hash !== trial.hash) return [{ message: 'it has gone back' }];
-      const { pending, regressions } = this.#judge(run, director, isHeld);
-      if ([...pending, ...regressions].filter(isUnsettled).length === 0) return regressions;
+      const { pending, regressions, unproven } = this.#judge(run, director, isHeld);
+      if ([...pending, ...regressions].filter(isUnsettled).length === 0) return [...regressions, ...unproven];
     }
   }
 
@@ -177,14 +181,18 @@ export class Rollouts {
     return true;
   }
 
-  #judge({ stored: { config, hash }, baseline }, { name: director }, isHeld) {
+  #judge({ stored: { config, hash }, baseline }, { name: director, supervisor }, isHeld) {
     const { findings, views } = this.#verifyState(config);
     const unchanged = views.flatMap((view) => (view.state?.config.hash === hash ? [] : view.director));
     const heldInstances = isHeld ? [config.instances[0].name] : [];
     const update = { director, config, unchanged, views, heldInstances };
     return {
-      pending: findings.filter((own) => own.severity === 'not-verified' && own.director === director),
+      pending: [
+        ...findings.filter((own) => own.severity === 'not-verified' && own.director === director),
+        ...listUnsettledChecks(director, supervisor.state()),
+      ],
       regressions: [...findRegressions(baseline, update, findings), ...findLostRoles(baseline, update)],
+      unproven: findUnprovenChecks(baseline, update),
     };
   }
 
@@ -207,6 +215,14 @@ export class Rollouts {
   }
 
   readonly #wait = () => this.#cluster.time.sleep(POLL_MS);
+}
+
+/** Whether a normal realserver of the service has ever passed each of its checks. */
+function hasPassed({ config, members }, checks) {
+  return members.some(({ name, isStandby, weight }) => {
+    const own = checks.filter(({ service, realserver }) => service === config.name && realserver === name);
+    return !isStandby && weight > 0 && own.length > 0 && own.every(({ latencyMs }) => latencyMs !== null);
+  });
 }
 
 /** Returns the path of the first value in which two trees differ. */

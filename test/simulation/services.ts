@@ -2,6 +2,7 @@
 import { buildProbePlan } from '../../src/agent/checks/health/probes-from-config.ts';
 import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { getWeightScale } from '../../src/model/config/scheduler-traits.ts';
+import { getDestinationLabel } from '../../src/model/destination-label.ts';
 import { memoize } from '../../src/model/memoize.ts';
 import { GATEWAY, hasTypo, REPORTED_WEIGHT, toMachine } from './site.ts';
 
@@ -54,6 +55,7 @@ function readService(config, groups, destinations) {
     const typos = checks.filter(hasTypo);
     return {
       name: realserver.name,
+      label: getDestinationLabel(config, realserver),
       address,
       machine: toMachine(address),
       weight: checks.some(({ setsWeight }) => setsWeight) ? REPORTED_WEIGHT : (realserver.weight ?? 1),

@@ -120,7 +120,7 @@ export class Traffic {
       isGood,
       causes: [member.address, isGood, isDrained, works, hasRole].join(),
       isDrained,
-      isFailOpen: own.getHealth(service.config.name)?.failOpen.open?.held.has(member.name) === true,
+      isFailOpen: own.getHealth(service.config.name)?.failOpen.open?.held.has(member.label) === true,
       hasGained: state.weight === 0 && weight > 0,
       weight,
     });

@@ -10,6 +10,7 @@ import { findOverride } from '../ipvs/table/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
+import { ConfirmedChecks } from './confirmed-checks.ts';
 import { FallbackStore } from './fallback-store.ts';
 import { type HealthOfService, losesDestination } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
@@ -48,6 +49,7 @@ export class HealthChecks {
   readonly prober: Prober;
   readonly policies: ServicePolicies;
   readonly resets: ResetGuard;
+  readonly confirmedChecks: ConfirmedChecks;
   readonly #options: HealthChecksOptions;
   readonly #fallbacks: FallbackStore;
   #services: readonly ServiceConfig[] = [];
@@ -98,11 +100,29 @@ export class HealthChecks {
       onSuspect: (service, member) => events.logSuspect(service, member, clock.now()),
     });
     this.resets = new ResetGuard(this.prober, this.policies);
+    this.confirmedChecks = new ConfirmedChecks({
+      ...options,
+      active: this.prober,
+      policies: this.policies,
+      findWeight: (realserver, service) => findOverride(overrides(), realserver, service, clock.wall())?.weight,
+      onResult: () => onResult('a check of the confirmed configuration has a new result'),
+    });
+  }
+
+  stop(): void {
+    this.prober.stop();
+    this.confirmedChecks.stop();
   }
 
   get view(): AgentView['checks'] {
     const { awaitsFirstResults, failsAll, overdueMs } = this.prober;
-    return { awaitsFirstResults, failsAll, overdueMs, getRating: (service) => this.policies.getRating(service) };
+    return {
+      awaitsFirstResults,
+      failsAll,
+      overdueMs,
+      getRating: (service) => this.policies.getRating(service),
+      wouldServeIfUndone: (service) => this.confirmedChecks.wouldServe(service),
+    };
   }
 
   configure(config: Config | null, plan: ProbePlan, { cause, entries, renames }: CheckChange): void {
@@ -125,7 +145,14 @@ export class HealthChecks {
     const getPrevious: PreviousHealthLookup | null =
       getCurrent && ((...destination) => chooseResult(getEarlier?.(...destination), getCurrent(...destination)));
     const initial = affected && buildInitialStates(affected, { ...plan, destinations }, table, getPrevious);
-    this.prober.configure(plan, initial ?? undefined);
+    const earlier = cause === 'return' ? this.#earlier?.probes : undefined;
+    const getInitial =
+      initial &&
+      ((spec: ProbeSpec) => ({
+        ...initial(spec),
+        ...(earlier && { earlierLatencyMs: earlier.getState(spec.key)?.latencyMs }),
+      }));
+    this.prober.configure(plan, getInitial ?? undefined);
     // The earlier results may be out of date, or lost in a restart.
     if (cause === 'return') this.prober.runNewProbes(true);
     // A destination that replaces another one may be the only one, so it must not wait for its warm-up.
@@ -178,6 +205,7 @@ export class HealthChecks {
   evaluate(): TableInputs {
     const { clock, overrides } = this.#options;
     this.policies.evaluate();
+    this.confirmedChecks.update(this.#services);
     this.#fallbacks.save();
     const nowMs = clock.now();
     return {

@@ -61,7 +61,8 @@ export interface ProberOptions {
 }
 
 /** Initial state of a probe that has not run yet. */
-export interface InitialProbeState extends Pick<CheckState, 'verdict' | 'weight' | 'startsUp' | 'wasRemoved'> {
+export interface InitialProbeState
+  extends Pick<CheckState, 'verdict' | 'weight' | 'startsUp' | 'wasRemoved' | 'earlierLatencyMs'> {
   /** For how long the probe is known to have had this health status, in ms. */
   readonly forMs: number;
 }
@@ -176,10 +177,11 @@ export class Prober {
   }
 
   /** Returns the plan and the results as they are now. */
-  copyResults(): Pick<Prober, 'plan' | 'getCombinedHealth'> {
+  copyResults(): Pick<Prober, 'plan' | 'getState' | 'getCombinedHealth'> {
     const states = new Map([...this.#probes].map(([key, { state }]) => [key, state]));
     return {
       plan: this.#plan,
+      getState: (key) => states.get(key),
       getCombinedHealth: (keys) => combineStates(keys.flatMap((key) => states.get(key) ?? [])),
     };
   }

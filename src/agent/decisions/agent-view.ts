@@ -22,6 +22,8 @@ export interface AgentView {
     /** How long the next start or deadline of a probe is past. */
     readonly overdueMs: number;
     readonly getRating: (service: string) => ServiceRating;
+    /** Whether a service that has no quorum during a trial would have it with the confirmed configuration. */
+    readonly wouldServeIfUndone: (service: string) => boolean;
   };
   readonly table: {
     /** The kernel's table at the last reconciliation. */

@@ -23,8 +23,6 @@ const OWNER_PRIORITY = 255;
 export interface TrialWatch {
   /** The services that had their quorum before the trial. */
   readonly healthy: ReadonlySet<string>;
-  /** The services that lacked only a realserver with the role, as during the failover of a database. */
-  readonly electing: ReadonlySet<string>;
   /** The result of {@link listFaults} before the trial. */
   readonly faults: readonly string[];
   /** The VIPs whose instance has been MASTER or BACKUP. */
@@ -46,9 +44,6 @@ export function watchTrial(view: AgentView, { announced, trackers }: Announcemen
   const working = instances.filter(({ state }) => state === 'MASTER' || state === 'BACKUP').flatMap(listRouterIds);
   return {
     healthy: before?.healthy ?? new Set(listServices(view, 'confirmed', 'unconfirmed')),
-    electing:
-      before?.electing ??
-      new Set(listServices(view, 'lost').filter((name) => view.checks.getRating(name).failureKind === 'role')),
     faults: before?.faults ?? listFaults(view, trackers),
     working: new Set([...(before?.working ?? []), ...working]),
     followed: new Set([
@@ -86,15 +81,14 @@ const getOwnConfig = memoize(({ config, self }: StoredConfig) => selectDirectorC
 function findBrokenService(
   { stored, checks }: AgentView,
   confirmed: StoredConfig,
-  { healthy, electing, faults }: TrialWatch,
+  { healthy, faults }: TrialWatch,
 ): UndoCause | undefined {
   for (const service of stored?.config.services ?? []) {
-    const rating = checks.getRating(service.name);
-    const harm = describeHarm(rating, faults.includes(`standbys ${service.name}`));
+    const harm = describeHarm(checks.getRating(service.name), faults.includes(`standbys ${service.name}`));
     if (harm === undefined) continue;
     const previous = findPreviousService(getOwnConfig(confirmed), service);
-    const wasBetter = (name: string) => healthy.has(name) || (electing.has(name) && rating.failureKind === 'check');
-    if (previous === undefined || ![previous.name, service.name].some(wasBetter)) continue;
+    if (previous === undefined) continue;
+    if (!healthy.has(previous.name) && !healthy.has(service.name) && !checks.wouldServeIfUndone(service.name)) continue;
     if (previous !== service && toCanonicalJson(previous) !== toCanonicalJson(service))
       return { cause: 'worse', reason: `service ${service.name} ${harm}` };
   }

@@ -263,7 +263,7 @@ export class IpvsController {
    */
   async stop(isPermanent: boolean): Promise<void> {
     this.#loop.stop();
-    this.#options.checks.prober.stop();
+    this.#options.checks.stop();
     this.#options.localDelivery.stop();
     await this.#loop.runExclusive(async () => {
       if (!isPermanent) return;

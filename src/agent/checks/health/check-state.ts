@@ -68,6 +68,8 @@ export interface CheckState {
   readonly lastError: string | null;
   /** The latency of the last successful probe. */
   readonly latencyMs: number | null;
+  /** The latency from before a trial that was undone. It shows that a check which fails now has worked. */
+  readonly earlierLatencyMs?: number | null | undefined;
   /**
    * The flap count: the number of times that the check has gone down. Counting restarts after the check has stayed up
    * for five minutes (flap-damping.ts).
@@ -139,8 +141,10 @@ export function updateCheckState(
 }
 
 /** Returns the fields of the check state that a probe result always updates, even if the status does not change. */
-function getResultFields({ failures = 0 }: CheckState, result: ProbeResult): Partial<CheckState> {
-  if (!result.ok) return { lastError: result.error, failures: failures + 1 };
+function getResultFields(state: CheckState, result: ProbeResult): Partial<CheckState> {
+  const { failures = 0, earlierLatencyMs = null } = state;
+  if (!result.ok)
+    return { lastError: result.error, failures: failures + 1, latencyMs: state.latencyMs ?? earlierLatencyMs };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
 }

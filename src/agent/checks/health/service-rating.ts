@@ -21,8 +21,6 @@ export interface ServiceRating {
    * the role, this is the error of a role check.
    */
   readonly failure: string | null;
-  /** `check` if a realserver that could serve fails a check. `role` if roles are denied, but no other check fails. */
-  readonly failureKind: 'check' | 'role' | null;
   /** Whether the quorum is lost even with the realservers that fail-open keeps in service. */
   readonly isEmpty: boolean;
   /** How much later another director can notice the same change of a realserver. */
@@ -35,7 +33,6 @@ export const INACTIVE_RATING: ServiceRating = {
   isFailOpen: false,
   needsStandbys: false,
   failure: null,
-  failureKind: null,
   isEmpty: false,
   windowMs: 0,
 };
@@ -60,7 +57,6 @@ export function rateService(
   return {
     quorum: rated,
     failure: describeFailure(undrained, members),
-    failureKind: classifyFailure(undrained, members),
     isWell: rated === 'confirmed' && !isFailOpen && !needsStandbys && 2 * up.length >= undrained.length,
     isFailOpen,
     needsStandbys,
@@ -75,14 +71,6 @@ function describeFailure(eligible: readonly ServiceMember[], members: readonly S
   const normal = members.filter(({ isStandby }) => !isStandby);
   const denied = normal.some(hasRole) ? undefined : normal.find(({ roleError }) => roleError !== undefined);
   return denied === undefined ? null : `${denied.name} does not have the role: ${denied.roleError}`;
-}
-
-function classifyFailure(
-  eligible: readonly ServiceMember[],
-  members: readonly ServiceMember[],
-): ServiceRating['failureKind'] {
-  if (eligible.some(({ error }) => error !== null)) return 'check';
-  return members.some(({ role }) => role === 'down') && members.every(({ error }) => error === null) ? 'role' : null;
 }
 
 function isFailingNormal({ isStandby, weight, error, role }: ServiceMember): boolean {

@@ -16,6 +16,7 @@ import { type PathSample, SAMPLE_PATHS, samplePaths } from '../verify/path-sampl
 import { findLostRoles, findRegressions } from '../verify/regressions.ts';
 import { createStateFinding, hasCode } from '../verify/state-finding.ts';
 import type { Verification } from '../verify/state-verification.ts';
+import { findUnprovenChecks } from '../verify/unproven-checks.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification, toReport } from '../verify/verdict.ts';
 import { type ClusterAccess, readDirectors, verifyCluster, verifyClusterPaths } from '../verify/verify-cluster.ts';
 import { type ApplyBaseline, describeChangedHosts, takeBaseline } from './baseline.ts';
@@ -28,6 +29,12 @@ import { dependsOnUnprepared, findUnpreparedHosts } from './unprepared-hosts.ts'
 export interface ApplyVerification extends VerificationReport {
   /** The directors that got their previous configuration back. */
   readonly restored: readonly string[];
+}
+
+/** Says why a change with these findings is undone. */
+export function describeRefusal(findings: readonly VerificationFinding[]): string {
+  const isUnproven = findings.some((finding) => hasCode(finding, 'state.check_unproven'));
+  return isUnproven ? 'the change could not be verified' : 'the change made things worse';
 }
 
 export class ApplyVerifier {
@@ -203,6 +210,7 @@ export class ApplyVerifier {
     });
     if (!isUpdated(state.views)) return { ...state, findings: [] };
     const regressions = [...judge(state), ...findLostRoles(baseline, describeUpdate(state.views))];
+    if (regressions.length === 0) regressions.push(...findUnprovenChecks(baseline, describeUpdate(state.views)));
     if (regressions.length > 0) return { ...state, findings: regressions };
     const paths = await this.#verifyPaths(run, access, state.views, [director]);
     const isUnprobed = (finding: VerificationFinding): boolean =>
@@ -263,7 +271,7 @@ export class ApplyVerifier {
 
   async #refuse(run: Run, canary: HostRun, regressions: Verification, isFault = false): Promise<false> {
     const findings = regressions.findings.map((finding): VerificationFinding => ({ ...finding, severity: 'failure' }));
-    const reason = `the change made things worse: ${findings[0]?.message}`;
+    const reason = `${describeRefusal(findings)}: ${findings[0]?.message}`;
     const hasConflict = isFault || findings.some((finding) => hasCode(finding, 'state.address_conflict'));
     const change = { canary, factsBefore: this.#factsBefore, views: regressions.views, reason, hasConflict };
     this.#result = { ...toReport(findings), restored: [] };

@@ -160,12 +160,17 @@ export function isComingUp({ verdict, latencyMs, lastError }: CheckState): boole
   return verdict === 'down' && lastError === null && latencyMs !== null;
 }
 
-export function describeCheckComingUp(
-  director: string,
-  { service, realserver, check }: CheckState,
-): VerificationFinding {
-  const message = `check ${check} of ${realserver} has not yet passed often enough on ${director}`;
-  return createStateFinding('state.check_pending', { director, service, realserver }, message);
+/**
+ * Lists the checks that the verdict about a change must wait for. The findings of a realserver that fails one check say
+ * nothing about its other checks, which may have changed.
+ */
+export function listUnsettledChecks(director: string, { checks }: AgentState): VerificationFinding[] {
+  return checks
+    .filter((own) => own.ranAt === null || isComingUp(own))
+    .map(({ service, realserver, check, ranAt }) => {
+      const message = `check ${check} of ${realserver} has ${ranAt === null ? 'no result yet' : 'not yet passed often enough'} on ${director}`;
+      return createStateFinding('state.check_pending', { director, service, realserver }, message);
+    });
 }
 
 function isFailing({ verdict, lastError }: CheckState): boolean {

@@ -60,6 +60,7 @@ const SEVERITIES = {
   'state.table_not_programmed': 'failure',
   'state.no_healthy_realserver': 'failure',
   'state.role_lost': 'failure',
+  'state.check_unproven': 'failure',
   'state.keys_unsupported': 'failure',
   'state.service_disabled': 'warning',
   'state.realserver_down': 'warning',

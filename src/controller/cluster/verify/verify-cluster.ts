@@ -15,7 +15,7 @@ import { orLate, type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-cl
 import { toFinding } from './path-finding.ts';
 import { type PathSample, samplePaths } from './path-sample.ts';
 import { type PathVerificationOptions, selectPaths, verifyHandshakes, verifyPaths } from './path-verification.ts';
-import { describeCheckComingUp, isComingUp } from './service-state.ts';
+import { listUnsettledChecks } from './service-state.ts';
 import { createSettleTimes } from './settle-times.ts';
 import { hasCode, isNotice } from './state-finding.ts';
 import { type Verification, verifyState } from './state-verification.ts';
@@ -49,7 +49,7 @@ export interface VerificationOptions {
   readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
   /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
   readonly awaitsRecovery?: boolean;
-  /** The director on which to wait for checks that are coming up. The agent probes no realserver that is down. */
+  /** The director on which to wait for checks that are new or coming up. The agent probes no realserver that is down. */
   readonly awaitsChecksOn?: string;
   readonly onWait?: (finding: VerificationFinding) => void;
 }
@@ -113,7 +113,7 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
     signal?.throwIfAborted();
     const state = { findings: verifyState(config, views).filter((finding) => !isNotice(finding)), views };
     // Each finding code has its own timeout, because one finding can follow another: a failed check, then a FAULT.
-    const unsettled = [...state.findings, ...findChecksComingUp(views, awaitsChecksOn)].filter((finding) => {
+    const unsettled = [...state.findings, ...findUnsettledChecks(views, awaitsChecksOn)].filter((finding) => {
       const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
       if (time.now() - sinceMs >= getSettleMs(finding) || !isAwaited(finding, state)) return false;
       firstSeenMs.set(finding.code, sinceMs);
@@ -134,9 +134,9 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
   ).state;
 }
 
-function findChecksComingUp(views: readonly DirectorView[], director: string | undefined): VerificationFinding[] {
+function findUnsettledChecks(views: readonly DirectorView[], director: string | undefined): VerificationFinding[] {
   const view = views.filter(isRead).find((candidate) => candidate.director === director);
-  return view?.state.checks.filter(isComingUp).map((check) => describeCheckComingUp(view.director, check)) ?? [];
+  return view === undefined ? [] : listUnsettledChecks(view.director, view.state);
 }
 
 /** The reads that have had no answer in time. Another read of that director would only wait behind them. */

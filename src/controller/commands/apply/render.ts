@@ -4,7 +4,7 @@
  */
 
 import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
+import { type ApplyVerification, describeRefusal } from '../../cluster/apply/apply-verifier.ts';
 import type { DirectorSummary } from '../../cluster/apply/director-summary.ts';
 import type { HostRun } from '../../cluster/apply/execute-host-commands.ts';
 import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
@@ -48,9 +48,10 @@ function formatIncompleteApply(
     return `apply ${ended}: completed changes are kept; run lvsctl apply again to continue`;
   if (verification.restored.length === 0)
     return 'apply failed its verification: completed changes are kept; fix the cause, or undo the change with lvsctl rollback';
+  const cause = describeRefusal(verification.findings);
   if (!hosts.some(({ failure }) => failure?.kind === 'policy'))
-    return `apply failed: the change made things worse, and was undone only on ${verification.restored.join(' and ')}. Correct the topology, and apply it again.`;
-  return `apply refused: the change made things worse, and was undone on ${verification.restored.join(' and ')}. Correct the topology, or add --force to apply it anyway.`;
+    return `apply failed: ${cause}, and was undone only on ${verification.restored.join(' and ')}. Correct the topology, and apply it again.`;
+  return `apply refused: ${cause}, and was undone on ${verification.restored.join(' and ')}. Correct the topology, or add --force to apply it anyway.`;
 }
 
 function formatAbsentDirectors(absent: readonly string[], generation: number): string {

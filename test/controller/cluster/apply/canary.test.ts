@@ -91,6 +91,17 @@ describe('a change that breaks a check', () => {
     expect(getFailures(result)[0].message).toContain('web1 does not have the role: connection refused');
   });
 
+  it.each([
+    ['is undone', 1, { kind: 'policy', message: expect.stringContaining('the change could not be verified') }],
+    ['stays if the previous check has never passed', null, { kind: 'failed' }],
+  ])('during an outage of all realservers %s', async (_what, latencyMs, failure) => {
+    const dead = ['lb1', 'lb2'].flatMap((director) => [`${director} web1`, `${director} web2`]);
+    const { lb1, lb2, apply, before } = await startCluster(SHOP, dead);
+    for (const { state } of [lb1, lb2]) for (const check of state.checks) check.latencyMs = latencyMs;
+    expect(getFailures(await apply(TYPO))).toMatchObject([failure]);
+    for (const { state } of [lb1, lb2]) expect(state.config.hash === before.hash).toBe(latencyMs !== null);
+  });
+
   it('removes nothing from the realservers', async () => {
     const { cluster, apply } = await startCluster();
     await apply(TYPO.replace('[web1, web2]', '[web1]'));
