@@ -88,9 +88,13 @@ export class Rollouts {
     const { directors, stored } = this.#cluster;
     for (const director of directors)
       if (director.answers && director.isOnTrial) await this.#send(run, director, '/v1/trial/undo', {});
-    const serving =
+    const answering = directors.filter((own) => own.answers);
+    const preferred =
       this.#installed.get(directors.find((own) => own.holds(VIP)) ?? this.#listOutdated(run.stored)[0]) ?? stored;
-    const running = directors.filter((own) => own.answers && own.stored.hash === serving.hash).map(({ name }) => name);
+    // The baseline of `apply` is always a configuration that it can read.
+    const isRead = answering.some((own) => own.stored.hash === preferred.hash);
+    const serving = isRead ? preferred : (answering[0]?.stored ?? preferred);
+    const running = answering.filter((own) => own.stored.hash === serving.hash).map(({ name }) => name);
     run.baseline = { ...this.#verifyState(serving.config), config: serving.config, directors: running };
     for (const director of this.#listOutdated(run.stored).slice(0, count))
       if (!(await this.#install(run, director)) && run.usesTrials) return;
