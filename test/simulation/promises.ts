@@ -330,7 +330,7 @@ export class Promises {
     }
   }
 
-  #checkRefusals(own, { before, wasAble, served }) {
+  #checkRefusals(own, { before, wasAble }) {
     const cluster = this.#cluster;
     for (const service of own.setup.services) {
       const text = `${own.name} refuses the clients of ${service.id} because of an unconfirmed configuration`;
@@ -339,8 +339,8 @@ export class Promises {
       const hasFailed =
         service.members.every((member) => !cluster.passes(own, member)) &&
         service.members.some(({ hasTypo }) => hasTypo);
-      // After an outage, the confirmed checks too need time to notice the recovery.
-      const boundMs = REACTION_MS + (wasAble && served.includes(old) ? 0 : this.bounds.detectionMs);
+      // If ordinary checks failed before the trial, the confirmed ones too need time to notice the recovery.
+      const boundMs = REACTION_MS + (wasAble ? 0 : this.bounds.detectionMs);
       if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > boundMs) this.break(7, text);
     }
   }

@@ -135,7 +135,6 @@ export class Rollouts {
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
       proven: running ? [] : director.setup.services.filter((service) => hasPassed(service, checks)),
-      served: director.setup.services.filter((service) => this.#cluster.listServing(director, service).length > 0),
       earlierUndo: director.supervisor.components.activeConfig.undone,
       wasClean: baseline.findings.length === 0 && baseline.directors.includes(director.name),
       aliveMs: this.#cluster.time.nowMs,
