@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runCtl } from './agent/api/ctl-command.ts';
 import { openAnnouncementNetwork } from './agent/kernel/announcement-network.ts';
+import { openClientTraffic } from './agent/kernel/client-traffic.ts';
 import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
@@ -18,7 +19,6 @@ import { createMarkRuleWatcher } from './agent/kernel/nftables-events.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
-import { countReceivedFrames } from './agent/kernel/received-frames.ts';
 import { systemSysctls } from './agent/kernel/sysctls.ts';
 import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
@@ -76,7 +76,7 @@ async function serve(): Promise<void> {
       closed: systemClosedConnections,
       listConnections: listSystemConnections,
       connectionTable: { listPages: listSystemTablePages, openLoader: openSystemSyncLoader },
-      countReceivedFrames,
+      clientTraffic: openClientTraffic(rawio),
       hasNeighbours: createNeighbourCheck(rawio),
       announcementNetwork: openAnnouncementNetwork(rawio),
     },

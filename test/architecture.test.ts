@@ -28,6 +28,7 @@ const SHARED_FILES = [
   'model/input-limits.ts',
   'model/ipvs-connection.ts',
   'model/memoize.ts',
+  'model/rank.ts',
   'model/repeated-lines.ts',
   'model/route.ts',
   'model/newest-wins.ts',
@@ -95,6 +96,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'model/firewall-constants.ts': { imports: [] },
   'model/input-limits.ts': { imports: [] },
   'model/memoize.ts': { imports: [] },
+  'model/rank.ts': { imports: [] },
   'model/repeated-lines.ts': { imports: [] },
   'model/newest-wins.ts': { imports: [] },
   'model/redact-secrets.ts': { imports: [] },
@@ -219,7 +221,7 @@ function listLoaded(entries: readonly string[]): string[] {
 
 const DECISION_FILES = files.filter((file) => findLayer(file) === DECISIONS);
 /** The rules share these files. Any other file of the folder is a rule. */
-const SHARED_BY_RULES = ['agent-view', 'local-instances', 'obstacles', 'standing', 'step-down-damping'];
+const SHARED_BY_RULES = ['agent-view', 'local-instances', 'obstacles', 'preemption', 'ranks', 'rest'];
 const RULES = DECISION_FILES.filter((file) => !SHARED_BY_RULES.includes(basename(file, '.ts')));
 const HOST_ACCESS =
   /(?<![.#\w])(set(Timeout|Interval|Immediate)\b|(process|performance|console|crypto)\.\w|fetch\(|Date\.now|new Date\(\)|Math\.random|random(UUID|Bytes|Int)\b|AbortSignal\.timeout)/g;
@@ -295,7 +297,7 @@ describe('architecture', () => {
   it.each(RULES)('keeps %s apart from the other rules', (rule) => {
     const loaded = listLoaded([rule]);
     expect(loaded.filter((name) => RULES.includes(name))).toEqual([rule]);
-    // A trial is judged by what it has changed, and not by what keeps the director from serving.
+    // A trial gets the ranks, and so needs no obstacles.
     if (basename(rule) !== 'trial.ts') expect(loaded).toContain(`src/${DECISIONS}/obstacles.ts`);
   });
 

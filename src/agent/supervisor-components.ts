@@ -4,12 +4,13 @@ import { listIpvsSysctls } from '../model/config/connection-sync.ts';
 import { listMasterVips, VrrpRequests } from './api/vrrp-requests.ts';
 import { Announcer } from './bgp/announcer.ts';
 import { BlockManager } from './blocks/block-manager.ts';
+import { findLead, listServedServices } from './checks/fail-back-notes.ts';
 import { HealthChecks } from './checks/health-checks.ts';
 import { PathProber } from './checks/path-prober.ts';
 import { createViaVipProbe } from './checks/probes/via-vip-probe.ts';
 import { ServedListeners } from './checks/served-listeners.ts';
 import { ActiveConfig, type ActiveConfigOptions } from './config/active-config.ts';
-import type { AgentView } from './decisions/agent-view.ts';
+import { type AgentView, takeSnapshot } from './decisions/agent-view.ts';
 import { HandOverManager } from './failover/hand-over-manager.ts';
 import { KeyRotator } from './failover/hmac-key-rotation.ts';
 import { IsolationTracker } from './failover/isolation-tracker.ts';
@@ -131,10 +132,9 @@ export class Components {
     });
     const paths = { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` };
     this.keyRotation = new KeyRotator({ ...options, paths, send: (message) => vrrpClient.send(message) });
-    const { prober, policies } = this.checks;
+    const { prober } = this.checks;
     this.trackers = new Trackers({ ...options, prober, vrrpClient, onTrackerChange: () => this.announcer.update() });
-    const listAlertingTrackers = () => this.trackers.listAlerting(this.view);
-    this.notifications = new NotificationDispatcher({ ...options, prober, policies, listAlertingTrackers });
+    this.notifications = this.#createNotifications(options);
     this.handOvers = this.#createHandOvers(options);
   }
 
@@ -143,6 +143,10 @@ export class Components {
     return new HealthChecks({
       ...options,
       overrides: () => this.#overrideStore.all,
+      readLeads: () => {
+        const [view, served] = [takeSnapshot(this.view), this.#listServedServices()];
+        return (service) => findLead(view, service, served.has(service.name));
+      },
       createProbe: (spec) =>
         spec.path === undefined
           ? createProbe(spec)
@@ -158,6 +162,10 @@ export class Components {
         this.notifications.services.onEvaluated(service, members, health);
       },
     });
+  }
+
+  #listServedServices(): Set<string> {
+    return listServedServices(this.view, this.announcer.announcedVips);
   }
 
   #createIpvsController(options: SharedOptions, { onReconciled }: EventHandlers): IpvsController {
@@ -206,12 +214,23 @@ export class Components {
         masters: listMasterVips(this.vrrpClient),
         degradedVips: [...this.roles.degradedVips, ...this.announcer.degradedVips],
         standings: [...this.roles.standings, ...this.announcer.standings],
+        failBacks: this.checks.policies.listFailBackNotes(() => this.#listServedServices()),
         relayedVips: this.handOvers.relayedVips,
         ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
         ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
         ...(this.resync.isOffered && { offersResync: true }),
       }),
       onChange: onPeerSync,
+    });
+  }
+
+  #createNotifications(options: SharedOptions): NotificationDispatcher {
+    return new NotificationDispatcher({
+      ...options,
+      prober: this.checks.prober,
+      policies: this.checks.policies,
+      listAlertingTrackers: () => this.trackers.listAlerting(this.view),
+      isRoleKnown: () => this.vrrpClient.isAlive,
     });
   }
 
@@ -252,8 +271,8 @@ function createView(components: Components, clock: Clock): AgentView {
     },
     get vrrp() {
       const { isConnected, isAlive, reported, instances } = components.vrrpClient;
-      const { unproven, doubts } = components.isolation;
-      return { isConnected, isAlive, reported, instances, unproven, doubts };
+      const { unproven, doubts, unreached } = components.isolation;
+      return { isConnected, isAlive, reported, instances, unproven, doubts, unreached };
     },
     get peers() {
       return components.peerSync.view;

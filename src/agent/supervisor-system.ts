@@ -9,6 +9,7 @@ import type { TrackedProcessesOptions } from './failover/tracked-processes.ts';
 import type { RunScript } from './failover/tracked-scripts.ts';
 import type { VrrpClientOptions } from './failover/vrrp-client.ts';
 import type { AnnouncementNetwork } from './kernel/announcement-network.ts';
+import type { ClientTraffic } from './kernel/client-traffic.ts';
 import type { ListConnections } from './kernel/connection-table.ts';
 import type { ClosedConnections } from './kernel/expire-closed-connections.ts';
 import type { Firewall } from './kernel/firewall.ts';
@@ -16,7 +17,6 @@ import type { Ipvs } from './kernel/ipvs.ts';
 import type { findLocalInterfaces } from './kernel/local-addresses.ts';
 import type { HasNeighbours, ResolveMacs } from './kernel/neighbours.ts';
 import type { Datagrams } from './kernel/peer-udp-sockets.ts';
-import type { countReceivedFrames } from './kernel/received-frames.ts';
 import type { Sysctls } from './kernel/sysctls.ts';
 import type { AlerterOptions } from './notify/alerts/alerter.ts';
 import type { ConnectionTableAccess } from './resync/copy-table.ts';
@@ -34,7 +34,7 @@ export interface SupervisorKernel {
   readonly listConnections: ListConnections;
   readonly connectionTable: ConnectionTableAccess;
   readonly hasNeighbours: HasNeighbours;
-  readonly countReceivedFrames: typeof countReceivedFrames;
+  readonly clientTraffic: ClientTraffic;
   readonly announcementNetwork: AnnouncementNetwork;
   readonly datagrams: Datagrams;
 }

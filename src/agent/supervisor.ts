@@ -11,7 +11,7 @@ import { StateCollector } from './api/state-collector.ts';
 import { EXPIRED } from './config/active-config.ts';
 import type { StoredConfig } from './config/config-schema.ts';
 import { takeSnapshot } from './decisions/agent-view.ts';
-import { type Announcements, findUndoCause, type TrialWatch, watchTrial } from './decisions/trial.ts';
+import { findUndoCause, type Serving, type TrialWatch, watchTrial } from './decisions/trial.ts';
 import type { Transition } from './notify/state-changes.ts';
 import { pause } from './runtime/pause.ts';
 import { Components, type EventHandlers } from './supervisor-components.ts';
@@ -47,7 +47,7 @@ export class Supervisor {
       onPeerSync: () => this.#onPeerSync(),
       onStatusChange: () => this.components.peerSync.broadcast(),
       onHoldChange: () => this.components.roles.updateHolds(),
-      onResyncEnd: () => this.#updateRestraints(),
+      onResyncEnd: () => this.#updateRoles(),
       vrrp: this.#createVrrpHandlers(),
     });
     this.#stateCollector = new StateCollector(this.components, system);
@@ -148,7 +148,6 @@ export class Supervisor {
     this.#configured = stored;
     this.system.journal.director = stored?.self ?? '';
     keyRotation.configure(stored);
-    this.components.isolation.configure(stored);
     trackers.configure(stored);
     notifications.configure(stored);
     this.components.servedListeners.configure(stored?.config ?? null);
@@ -179,25 +178,30 @@ export class Supervisor {
   }
 
   #beginTrial(isAtStart: boolean): void {
-    const { view, checks } = this.components;
+    const { view, checks, roles, announcer } = this.components;
+    // The ranks can be up to a second old, and would then hide the fault that this trial repairs.
+    this.#trialWatch = undefined;
+    roles.updateRoles();
+    announcer.update();
     if (!isAtStart) checks.resets.confirmed = this.stored?.config;
     checks.rememberResults(isAtStart);
-    this.#trialWatch = watchTrial(takeSnapshot(view), this.#announcements);
+    this.#trialWatch = watchTrial(takeSnapshot(view), this.#serving);
   }
 
-  get #announcements(): Announcements {
-    const { announcer, trackers, view } = this.components;
-    return { announced: announcer.announcedVips, trackers: trackers.listAllAnnounced(view.stored) };
+  get #serving(): Serving {
+    const { announcer, roles } = this.components;
+    const ranks = new Map([...roles.roles.map(({ group, rank }) => [group.id, rank] as const), ...announcer.ranks]);
+    return { announced: announcer.announcedVips, ranks };
   }
 
   #updateTrial(): void {
     const { activeConfig } = this.components;
     const { trial } = activeConfig;
     if (trial === null || this.#trialWatch === undefined || activeConfig.isChanging) return;
-    const [view, announcements] = [takeSnapshot(this.components.view), this.#announcements];
-    this.#trialWatch = watchTrial(view, announcements, this.#trialWatch);
+    const [view, serving] = [takeSnapshot(this.components.view), this.#serving];
+    this.#trialWatch = watchTrial(view, serving, this.#trialWatch);
     const cause =
-      view.nowMs >= trial.untilMs ? EXPIRED : findUndoCause(view, announcements, trial.confirmed, this.#trialWatch);
+      view.nowMs >= trial.untilMs ? EXPIRED : findUndoCause(view, serving, trial.confirmed, this.#trialWatch);
     if (cause === undefined) return;
     activeConfig.undo(cause).catch(({ message }: Error) => {
       this.system.journal.log('error', 'agent.reconcile_failed', `cannot undo the trial: ${message}`);
@@ -211,7 +215,7 @@ export class Supervisor {
     blocks.tick();
     holdManager.expire();
     handOvers.onReconciled();
-    roles.updateStepDown();
+    roles.updateRoles();
     roles.updateGuard();
     this.components.sysctlMonitor.check();
     this.components.servedListeners.save();
@@ -222,18 +226,18 @@ export class Supervisor {
 
   #onPeerSync(): void {
     const { roles, keyRotation, resync } = this.components;
-    roles.updateHolds();
-    roles.updateReclaims();
     keyRotation.advance();
     resync.update();
-    this.#updateRestraints();
+    this.#updateRoles();
+    roles.updateHolds();
+    roles.updateReclaims();
     this.#updateTrial();
   }
 
-  #updateRestraints(): void {
+  #updateRoles(): void {
     const { view, isolation, roles } = this.components;
     isolation.update(takeSnapshot(view), this.system);
-    roles.updateRestraints();
+    roles.updateRoles();
   }
 
   #createVrrpHandlers(): EventHandlers['vrrp'] {
@@ -268,7 +272,7 @@ export class Supervisor {
     if (this.stored !== null) vrrpClient.send({ type: 'config', config: {} });
     trackers.publish();
     roles.updateHolds();
-    this.#updateRestraints();
+    this.#updateRoles();
     roles.publishReadiness();
   }
 
@@ -280,7 +284,7 @@ export class Supervisor {
     notifications.onReport(instances);
     if (transitions.length === 0) {
       // The peers must learn of a tracker at once, because they wait only briefly before they rely on this director.
-      if (instances.some(({ trackers }) => trackers?.some(({ onFail }) => onFail))) roles.updateStepDown();
+      if (instances.some(({ trackers }) => trackers?.some(({ onFail }) => onFail))) roles.updateRoles();
       roles.updateHolds();
       return;
     }

@@ -43,7 +43,7 @@ export abstract class FakeKernelAgent {
       closed: this.closed,
       listConnections: async () => this.connections,
       connectionTable: this.connectionTable,
-      countReceivedFrames: () => null,
+      clientTraffic: { sample: () => null, retain() {}, hasConnections: () => false },
       hasNeighbours: () => true,
       announcementNetwork: this.announcementNetwork,
     };

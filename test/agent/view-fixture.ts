@@ -34,6 +34,7 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
       instances: [],
       unproven: new Set(),
       doubts: new Map(),
+      unreached: new Map(),
       ...vrrp,
     },
     peers: {
@@ -57,3 +58,6 @@ export function createLiveView(readChanges) {
     Object.defineProperty(view, part, { enumerable: true, get: () => createView(readChanges())[part] });
   return view;
 }
+
+/** The facts of a director that nothing holds back. */
+export const FREE = { isHeld: () => false, isIgnored: () => false, hasConnections: () => false };

@@ -9,7 +9,7 @@ import { leasesSchema } from '../../src/agent/checks/probe-fwmark-allocation-sch
 import { ConfigStore } from '../../src/agent/config/config-store.ts';
 import { readHmacState } from '../../src/agent/config/hmac-state-file.ts';
 import { relaysSchema } from '../../src/agent/failover/connection-relay-schema.ts';
-import { HoldStore } from '../../src/agent/failover/takeover-hold-store.ts';
+import { HoldManager } from '../../src/agent/failover/takeover-hold-manager.ts';
 import { ownershipSchema } from '../../src/agent/ipvs/managed-services-schema.ts';
 import { TemporarySysctls } from '../../src/agent/ipvs/temporary-sysctls.ts';
 import { Spool } from '../../src/agent/notify/alerts/spool.ts';
@@ -42,6 +42,7 @@ import { alert } from '../../src/model/status/alert.ts';
 import { agentEvent } from '../../src/model/status/event.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
 import { createRuntime } from '../agent/runtime-fixture.ts';
+import { createView } from '../agent/view-fixture.ts';
 import { findFirstDifference, readRecording } from '../agent/vrrp/protocol/replay-recording.ts';
 import { RELEASES } from './released.ts';
 import { copyStoredFiles } from './stored-files.ts';
@@ -121,11 +122,10 @@ describe.each(RELEASES)("the agent's files of $release", (fixtures) => {
   });
 
   it('holds.json', () => {
-    const store = new HoldStore(
-      createRuntime({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false }),
-    );
-    expect(store.all).toEqual(readJsonFixture('director/state/holds.json'));
-    expect(store.all).toHaveLength(1);
+    const view = createView({ peers: { getMasterStatus: () => 'unknown' } });
+    const { requested } = new HoldManager(createRuntime({ stateFolder: folder, journal, wall, view })).requests;
+    expect(requested).toEqual(readJsonFixture('director/state/holds.json'));
+    expect(requested).toHaveLength(1);
   });
 
   it.each(['notified.json', 'alerted.json', 'services-notified.json'])('%s', (name) => {

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
 import { run, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
+import { getAddress, getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { buildClientPrefix, runInLab } from '../../vm-lab/namespace.ts';
 import { getBridgePort } from '../../vm-lab/network.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
@@ -259,6 +259,78 @@ describe('HAProxy', () => {
     // A request that is under way when the VIP moves is an open connection. The VIP moves once.
     const offsetsMs = failures.map(({ startedMs }) => Math.round(startedMs - since));
     expect(offsetsMs.filter((offsetMs) => offsetMs > 0 || offsetMs < -1_000)).toEqual([]);
+  });
+});
+
+describe('a sync group without services', () => {
+  const INSIDE_VIP = '10.77.2.100';
+  /** Like a faulty cable, this loses every frame without an error for the sender. */
+  const changeSending = (verb, host, device) => sh(lab(), host, `tc qdisc ${verb} dev ${device} root netem loss 100%`);
+  const waitForOwner = (name) =>
+    eventually(
+      () => sh(lab(), 'web1', `ip neigh show ${INSIDE_VIP}`),
+      (entry) => entry.includes(getMacAddress(name, 'back')),
+      30_000,
+    );
+
+  beforeAll(async () => {
+    await expectExit(0, 'destroy', '--yes');
+    await startProxy(PAIR);
+    const toDirector = (name) => ({
+      dip: { eth1: getAddress(name, 'front'), eth2: getAddress(name, 'back') },
+      sysctl: { 'net.ipv4.ip_nonlocal_bind': 1 },
+    });
+    const track = { processes: [{ name: 'haproxy', on_fail: 'hand_over' }] };
+    await deploy({
+      directors: Object.fromEntries(PAIR.map((name) => [name, toDirector(name)])),
+      vrrp: {
+        ...toInstance(PAIR, { track }),
+        inside: { vrid: 52, interface: 'eth2', vips: [INSIDE_VIP], prefer: PAIR },
+      },
+      sync_groups: { both: ['web', 'inside'] },
+    });
+  }, 600_000);
+
+  it('repeats the announcements that a port of the new MASTER has lost', LONG, async () => {
+    printEventsOnFailure();
+    await sh(lab(), 'web1', `ping -c 1 ${INSIDE_VIP}`);
+    await changeSending('add', 'lb2', 'eth2');
+    await onAll('systemctl stop haproxy', ['lb1']);
+    await waitForMaster('lb2');
+    // The usual second round of announcements comes after 5 s, and the first refresh after 60 s.
+    const listMasterAges = async () =>
+      (await readStatus()).directors.flatMap(({ state }) =>
+        state.vrrp.instances.flatMap((own) => (own.state === 'MASTER' ? state.at - own.since : [])),
+      );
+    await eventually(listMasterAges, ([ageMs]) => ageMs > 15_000, 60_000);
+    await waitForOwner('lb1');
+    const repairedMs = performance.now();
+    await changeSending('delete', 'lb2', 'eth2');
+    await waitForOwner('lb2');
+    console.log(`lost announcements: corrected ${Math.round(performance.now() - repairedMs)} ms after the repair`);
+    expect(Math.max(...(await listMasterAges()))).toBeLessThan(55_000);
+    await startProxy(['lb1']);
+    await waitForAlarms(/./, 0);
+  });
+
+  it.each([
+    ['eth1', 'client', `curl -fsS -m 2 http://${VIP}:8080/`],
+    ['eth2', 'web1', `ping -c 1 -W 2 ${INSIDE_VIP}`],
+  ])('leaves a MASTER whose %s cannot send', LONG, async (device, host, request) => {
+    printEventsOnFailure();
+    const master = await findMaster();
+    const ask = async () => (await tryRun(lab(), host, ['sh', '-c', request])).exitCode;
+    expect(await ask()).toBe(0);
+    const brokenMs = performance.now();
+    await changeSending('add', master, device);
+    try {
+      await eventually(ask, (code) => code === 0, 150_000);
+      console.log(`${device} cannot send: served after ${Math.round(performance.now() - brokenMs)} ms`);
+    } finally {
+      await changeSending('delete', master, device);
+    }
+    await waitForAlarms(/./, 0);
+    expect(await findMaster()).toBe(PAIR.find((name) => name !== master));
   });
 });
 

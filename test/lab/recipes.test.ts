@@ -5,9 +5,11 @@
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { run } from '../../vm-lab/exec.ts';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { SILENT_PROGRESS } from '../../vm-lab/progress.ts';
+import { eventually } from '../wait.ts';
 import { installFile, sh } from './cluster-commands.ts';
 import { startPatroni } from './databases/patroni.ts';
 import { HOSTS, LONG } from './databases/steps.ts';
@@ -62,6 +64,46 @@ describe('proxy-pair', () => {
     await recipe.waitFor('lb2');
     await recipe.repair();
     await recipe.losePower('lb2', 'lb1');
+  });
+
+  describe('with more clients than the proxy accepts', () => {
+    /** Holds 24 connections, and opens a new one for each that ends. Prints how many have ended. */
+    const CLIENTS = `let ended = 0;
+const open = () => {
+  const socket = net.connect(80, '10.77.1.100').on('error', () => {}).resume();
+  const timer = setInterval(() => socket.write('GET / HTTP/1.1\\r\\nHost: a\\r\\n\\r\\n'), 500);
+  socket.on('close', () => { ended++; clearInterval(timer); setTimeout(open, 100); });
+};
+for (let count = 0; count < 24; count++) open();
+setTimeout(() => { console.log(ended); process.exit(); }, Number(process.argv[1]));`;
+    const overload = async (forMs) =>
+      Number(await run(recipe.lab(), 'client', [process.execPath, '-e', CLIENTS, `${forMs}`]));
+    const countMoves = async () =>
+      (await recipe.cli('events', '--since', '1h')).all.split('starting an automatic').length;
+
+    async function limitProxies(health) {
+      const site = 'frontend site\n  bind :80\n  http-request return content-type text/plain string ok\n';
+      const config = `global\n  maxconn 20\ndefaults\n  mode http\n  timeout client 10s\n${health}${site}`;
+      for (const host of ['lb2', 'lb1']) {
+        await installFile(recipe.lab(), host, '/etc/haproxy/haproxy.cfg', config);
+        await sh(recipe.lab(), host, 'systemctl reload haproxy');
+      }
+    }
+
+    it('moves nothing', LONG, async () => {
+      await limitProxies(recipe.settings);
+      const before = await countMoves();
+      expect([await overload(40_000), await countMoves()]).toEqual([0, before]);
+    });
+
+    it('stops the moves with an alarm if the probe needs a free connection', LONG, async () => {
+      await limitProxies('frontend health\n  bind 127.0.0.1:8404\n  monitor-uri /health\n');
+      const [before, load] = [await countMoves(), overload(150_000)];
+      const diagnose = () => recipe.cli('doctor');
+      const { exitCode } = await eventually(diagnose, ({ all }) => /follows\s+the\s+role/.test(all), 140_000);
+      console.log(`overload: ${await load} connections ended`);
+      expect([exitCode, (await countMoves()) - before]).toEqual([2, 2]);
+    });
   });
 });
 

@@ -34,9 +34,9 @@ it('moves the role away from a director that cannot serve, past one that is held
   await cluster.run(60);
   expect([roles(), readObstacles(lb3)]).toEqual(['BACKUP BACKUP MASTER', []]);
   expect(readObstacles(lb1)).toContain('fail-open');
-  expect(readState(lb1).vrrp.instances[0].waitingFor).toContain('the checks of service web to pass here');
-  expect(cluster.lines.join()).toContain('leaving the MASTER role to lb3: most checks of service web fail here but');
-  expect(cluster.lines.join()).toContain('automatic failover: checks failed on lb1 and passed on lb3');
+  expect(readState(lb1).vrrp.instances[0].waitingFor).toContain('the checks of service web to recover here');
+  expect(cluster.lines.join()).toContain('leaving the MASTER role to lb3: the checks of service web fail here, but');
+  expect(cluster.lines.join()).toContain('automatic failover: the checks of service web fail here, but not on lb3');
   cluster.outages.clear();
   await cluster.run(15);
   expect([roles(), readState(lb1).alarms, readState(lb1).holds]).toEqual(['BACKUP BACKUP MASTER', [], []]);
@@ -47,7 +47,7 @@ it('moves the role less and less often if the failure follows the role', async (
   cluster.outages.add((name) => directors.some((own) => own.name === name && own.holds(VIP)));
   await cluster.run(1_200);
   const moves = cluster.lines.filter((line) => line.includes('vrrp.auto_failover_started'));
-  expect(moves.map((line) => Math.floor(Number.parseFloat(line) / 60))).toEqual([0, 0, 1, 6, 11]);
+  expect(moves.map((line) => Math.floor(Number.parseFloat(line) / 60))).toEqual([0, 0, 5, 10]);
 });
 
 it('steps down when errors in the table have lasted for 10 seconds, unless the peers have them too', async () => {
@@ -63,7 +63,7 @@ it('steps down when errors in the table have lasted for 10 seconds, unless the p
   expect([roles(), readObstacles(directors[0])]).toEqual(['MASTER BACKUP', ['table-errors']]);
   await cluster.run(6);
   expect(roles()).toBe('BACKUP MASTER');
-  expect(cluster.lines.join()).toContain('automatic failover: the IPVS table could not be programmed on lb1');
+  expect(cluster.lines.join()).toContain('automatic failover: the IPVS table has errors here, but not on lb2');
 });
 
 it('restrains and guards a director that boots without a network', async () => {

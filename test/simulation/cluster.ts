@@ -11,13 +11,14 @@ import { editTopology } from './edits.ts';
 import { Network, toSegment } from './network.ts';
 import { createRandom } from './random.ts';
 import { listGroups } from './services.ts';
-import { GATEWAY, hasTypo, REPORTED_WEIGHT, toMachine } from './site.ts';
+import { GATEWAY, hasTypo, MACHINES, REPORTED_WEIGHT, toMachine } from './site.ts';
 import { buildTopology, DEFAULT_SETTINGS, loadConfig } from './topology.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 export const TICK_MS = 500;
 /** How long a neighbour keeps the MAC of a director that does not answer. It never forgets one that is still there. */
 export const ARP_TIMEOUT_MS = 10_000;
+const CLIENT = '198.51.100.7';
 const LARGE_TABLE_LISTING_MS = 35_000;
 
 export class Cluster {
@@ -221,8 +222,11 @@ export class Cluster {
   }
 
   #sendRequests(vip) {
+    const gateway = this.network.arp.get(GATEWAY);
+    if (gateway && this.network.passes('realservers', gateway.name, 'eth2'))
+      gateway.receive('eth2', MACHINES.web1[0], CLIENT);
     for (const hop of this.listNextHops(vip).filter(({ name }) => this.network.passes('router', name, 'eth1'))) {
-      hop.receivedFrames.eth1++;
+      hop.receive('eth1', CLIENT, vip);
       if (!hop.accepts(vip)) continue;
       for (const { kernelKeys } of hop.listServices(vip))
         for (const key of kernelKeys) hop.kernel.ipvs.countPacket(key);

@@ -42,7 +42,8 @@ export class Director {
   kernel;
   /** undefined until the supervisor has started. */
   supervisor: Supervisor | undefined;
-  readonly receivedFrames = { eth1: 0, eth2: 0 };
+  /** The unicast packets that each watched interface has received since the agent last asked. */
+  readonly samples = new Map();
   clockErrorMs = 0;
   isDiskFull = false;
   readonly #cluster;
@@ -252,6 +253,7 @@ export class Director {
     const cluster = this.#cluster;
     const sleep = (delayMs) => new Promise((resolve) => process.after(delayMs, resolve));
     const { connectionTable } = system;
+    this.samples.clear();
     const listPages = async function* () {
       for (let leftMs = cluster.listingMs; leftMs > 0; leftMs -= PAGE_MS) {
         await sleep(PAGE_MS);
@@ -266,9 +268,28 @@ export class Director {
       journal: new Journal((line) => cluster.log(`${this.name} agent: ${line}`), this.clock.wall),
       random: cluster.random,
       createUuid: () => `id-${++this.#ids}`,
-      countReceivedFrames: (segment) => this.receivedFrames[segment],
+      clientTraffic: {
+        sample: (segment) => {
+          const [sample, next] = [this.samples.get(segment), { sources: new Set(), destinations: new Set() }];
+          this.samples.set(segment, next);
+          return sample ?? next;
+        },
+        retain: (segments) =>
+          this.samples.keys().forEach((own) => void (segments.has(own) || this.samples.delete(own))),
+        hasConnections: ([vip]) =>
+          cluster.settings.hasClients && this.holds(vip) && cluster.getProxyState(this) !== 'dead',
+      },
       hasNeighbours: (segment) => cluster.network.connects(this.name, 'router', segment),
-      resolveMacs: async () => new Map(),
+      resolveMacs: async (addresses) => {
+        const answering = cluster.directors.filter(
+          (own) => own.kernel && cluster.network.connects(this.name, own.name, 'eth2'),
+        );
+        return new Map(
+          answering
+            .map((own) => [`10.9.1.${own.name.slice(2)}`, own.macText])
+            .filter(([dip]) => addresses.includes(dip)),
+        );
+      },
       listConnections: async () => [],
       findLocalInterfaces: (vips) => new Map(vips.filter((vip) => this.holds(vip)).map((vip) => [vip, toSegment(vip)])),
       connectVrrp: () => this.#connectVrrp(process),
@@ -291,9 +312,9 @@ export class Director {
         };
       },
       runProgram: async (program) => {
-        cluster.onCommand(this, program);
+        const result = cluster.onCommand(this, program);
         await sleep(10);
-        return { problem: undefined, exitCode: 0, output: '' };
+        return result ?? { problem: undefined, exitCode: 0, output: '' };
       },
       createChannels: () => [],
       bird: { ask: async (command) => cluster.askBird(this, command), close() {} },
@@ -320,6 +341,12 @@ export class Director {
     await supervisor.start();
     for (const [key, results] of system.probes) if (results.process !== process) system.probes.delete(key);
     if (process.state !== 'dead') this.supervisor = supervisor;
+  }
+
+  receive(segment, source, destination) {
+    if (source === undefined) return;
+    this.samples.get(segment)?.sources.add(source);
+    this.samples.get(segment)?.destinations.add(destination);
   }
 
   #connectVrrp(process) {

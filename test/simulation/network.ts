@@ -59,7 +59,8 @@ export class Network {
     };
   }
 
-  #transmit(sender, protocol, segment, isAddressed, deliver) {
+  /** @param source - the sender's address if the packet is unicast IP */
+  #transmit(sender, protocol, segment, isAddressed, deliver, source?) {
     for (const socket of this.#sockets) {
       if (socket.protocol !== protocol || socket.segment !== segment || socket.director === sender) continue;
       if (!isAddressed(socket) || !this.passes(sender.name, socket.director.name, segment, protocol)) continue;
@@ -67,7 +68,7 @@ export class Network {
       for (const { loss, delayMs: mostMs } of this.disturbances)
         delayMs += this.#random() < loss ? Infinity : this.#random() * mostMs;
       if (delayMs === Infinity) continue;
-      socket.director.receivedFrames[segment]++;
+      socket.director.receive(segment, source, socket.address ?? socket.addresses?.[0]);
       socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
     }
   }
@@ -77,7 +78,8 @@ export class Network {
     const send = (payload, destination) => {
       const packet = { payload: payload.slice(), source, destination, ttl: 255, ifindex: 1 };
       const deliver = ({ receive, process }) => receive({ ...packet, receivedAtMs: process.clock.now() });
-      this.#transmit(director, 'vrrp', segment, (socket) => socket.addresses.includes(destination), deliver);
+      const unicast = transport === 'multicast' ? undefined : source;
+      this.#transmit(director, 'vrrp', segment, (socket) => socket.addresses.includes(destination), deliver, unicast);
     };
     return { send, close: open({ protocol: 'vrrp', segment, addresses, receive: onPacket }) };
   }
@@ -86,7 +88,7 @@ export class Network {
     const segment = toSegment(address);
     const send = (bytes, to) => {
       const deliver = ({ receive }) => receive(bytes, address);
-      this.#transmit(director, 'peer-sync', segment, (socket) => socket.address === to, deliver);
+      this.#transmit(director, 'peer-sync', segment, (socket) => socket.address === to, deliver, address);
     };
     queueMicrotask(onOpen);
     return { send, close: open({ protocol: 'peer-sync', segment, address, receive: onDatagram }) };

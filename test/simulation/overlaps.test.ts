@@ -176,6 +176,7 @@ it('settles a contest of two MASTERs beside a third one that hears nothing', asy
     { directors: 3, hasFastChecks: true },
     cut(1, 0, 70, 'everything', 'in'),
     { ...NEW_VRID, atS: 1 },
+    cut(3, 11.5, 1.5, 'peer sync', 'in'),
     handOver,
   );
   expect(holders.slice(-3)).toEqual(['lb1 lb2 lb3', 'lb1 lb2', 'lb2']);

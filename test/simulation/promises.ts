@@ -349,7 +349,9 @@ export class Promises {
     const { vips, hasTrackerTypo } = own.setup;
     const hasProxy = this.#cluster.getProxyState(own) === 'up' && !hasTrackerTypo;
     const hasQuorums = own.listServices(vip).every((service) => this.#hasQuorum(own, service));
-    return hasProxy && hasQuorums && vips.includes(vip) && this.#cluster.reachesClients(own);
+    const hasReturnPath =
+      this.#cluster.settings.kind !== 'sync-group' || this.#cluster.network.connects(own.name, 'realservers', 'eth2');
+    return hasProxy && hasQuorums && hasReturnPath && vips.includes(vip) && this.#cluster.reachesClients(own);
   }
 
   #hasQuorum(own, service) {

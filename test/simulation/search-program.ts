@@ -5,7 +5,6 @@
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
-import { findLimit } from './limits.ts';
 import { anyStory, playStory } from './story.ts';
 
 const options = { log: { type: 'boolean' }, all: { type: 'boolean' } } as const;
@@ -22,9 +21,6 @@ async function search(seed) {
   let promise: number | undefined;
   const property = fc.asyncProperty(anyStory, async (story) => {
     const { broken } = await playStory(story);
-    const limit = broken && findLimit(story, broken);
-    if (limit !== undefined && promise === undefined) console.error(`seed ${seed} meets a known limit: ${limit}`);
-    if (limit !== undefined) return true;
     promise ??= broken?.promise;
     return broken === undefined || broken.promise !== promise;
   });

@@ -64,7 +64,9 @@ export class Traffic {
       service.sorry &&
       this.#cluster.passes(own, service.sorry) &&
       !states.some(({ member, isDrained }) => isDrained && member.address === service.sorry.address);
-    this.#trackCauses(own, record, [sorry, ...states.map(({ causes }) => causes).sort()].join());
+    const leaders = this.#listLeaders(own, service);
+    this.#trackCauses(own, record, [sorry, ...states.map(({ causes }) => causes).sort(), ...leaders].join());
+    if (leaders.length > 0) record.steady = undefined;
     const found = [...new Set(table.map(describeWeights))].join(' or ');
     if (record.steady !== undefined && found !== record.steady)
       this.#promises.break(
@@ -90,6 +92,17 @@ export class Traffic {
       this.#checkGain(own, service, state);
       this.#checkKnown(own, service, state);
     }
+  }
+
+  /** A director without clients joins the fail-back of one that uses the standbys, so that one's results count too. */
+  #listLeaders(own, { id, vip, config }) {
+    const cluster = this.#cluster;
+    if (config.failBack === undefined || cluster.claims(own, vip)) return [];
+    return cluster.directors.flatMap((other) => {
+      const service = cluster.claims(other, vip) && other.setup.services.find((its) => its.id === id);
+      if (!service || !cluster.listServing(other, service).some(({ isStandby }) => isStandby)) return [];
+      return service.members.map((member) => cluster.passes(other, member) && !other.isDrained(member.name));
+    });
   }
 
   /** Notes when the last cause for a change of the weights arose. */

@@ -286,7 +286,10 @@ function hold({ holdManager, roles, clock }: ApiContext, { body }: ApiRequest): 
   const request = validate(holdRequestSchema, body, 'hold');
   const { instance = null, owner, reason = null, forMs = DEFAULT_HOLD_MS, whileServed, comes } = request;
   const since = clock.wall();
-  holdManager.hold({ instance, owner, reason, since, until: since + forMs, whileServed }, comes);
+  holdManager.hold(
+    { instance, owner, reason, since, until: since + forMs, whileServed: whileServed && [...whileServed] },
+    comes,
+  );
   return { json: { holds: roles.holds } };
 }
 

@@ -81,12 +81,28 @@ export class StateCollector {
       ...(!trial && undone && { undoneTrial: undone }),
       ...(commands.length > 0 && { commands }),
       ...(bgp && { bgp }),
+      decisions: this.#collectDecisions(),
       ...reportExternalVips(config, this.#options.findLocalInterfaces),
       ...(config && { drainSettings: getDrainSettings(config) }),
       ...(resync && { resync }),
       blocks: this.#components.blocks.state,
       capabilities: [...CAPABILITIES],
     };
+  }
+
+  #collectDecisions(): NonNullable<AgentState['decisions']> {
+    const { roles, announcer } = this.#components;
+    const all = [
+      ...roles.roles.flatMap(({ group, action, reason }) =>
+        group.members.map(({ name }) => ({ name, action, reason })),
+      ),
+      ...announcer.verdicts,
+    ];
+    return [...Map.groupBy(all, ({ reason }) => reason)].map(([reason, same]) => ({
+      names: same.map(({ name }) => name),
+      action: same[0]?.action ?? 'abstain',
+      reason,
+    }));
   }
 
   #collectAlarms(): string[] {

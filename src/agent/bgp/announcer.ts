@@ -12,13 +12,14 @@ import {
 } from '../../model/config/bgp.ts';
 import { SYNC_DELAY_MS } from '../../model/config/connection-sync.ts';
 import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
+import type { Rank } from '../../model/rank.ts';
 import type { TrackerState } from '../../model/status/agent-state.ts';
 import { formatTooFewDirectors } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { type AgentView, takeSnapshot } from '../decisions/agent-view.ts';
 import { type AnnouncementDecision, decideAnnouncement, listAnnouncingPeers } from '../decisions/announcement.ts';
-import { hasAny } from '../decisions/standing.ts';
+import { hasAny, type Shortfall, type Verdict } from '../decisions/ranks.ts';
 import { TrackedFiles } from '../failover/tracked-files.ts';
 import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
 import { pause } from '../runtime/pause.ts';
@@ -68,6 +69,19 @@ const EVENTS = {
   withdrawn: { level: 'warning', code: 'bgp.withdrawn' },
   failed: { level: 'error', code: 'bgp.failed' },
 } as const;
+
+function explainAnnouncement({ state, reason }: Outcome, shortfall: Shortfall | undefined): Verdict {
+  if (state !== 'announced') {
+    const action = state === 'waiting' ? 'claim' : 'abstain';
+    return { action, reason: `does not announce, because ${reason ?? 'it is starting'}; it announces when that ends` };
+  }
+  if (shortfall === undefined)
+    return { action: 'stay', reason: 'announces, because no other director ranks higher; it withdraws when one does' };
+  return {
+    action: 'stay',
+    reason: `announces, although ${shortfall.cause}; it withdraws if that lasts and that director announces`,
+  };
+}
 
 export class Announcer {
   readonly #options: AnnouncerOptions;
@@ -172,6 +186,18 @@ export class Announcer {
     return this.#announcements.map(
       ({ config, decision }) => decision?.standing ?? { ...GOOD_STANDING, vip: config.vips[0] ?? '', isUnready: true },
     );
+  }
+
+  /** By the first VIP of each announcement. */
+  get ranks(): [string, Rank][] {
+    return this.#announcements.flatMap(({ decision }) => (decision ? [[decision.standing.vip, decision.rank]] : []));
+  }
+
+  get verdicts(): (Verdict & { readonly name: string })[] {
+    return this.#announcements.map(({ config: { name }, status, decision }) => ({
+      name,
+      ...explainAnnouncement(status, decision?.shortfall),
+    }));
   }
 
   get state(): BgpState | undefined {

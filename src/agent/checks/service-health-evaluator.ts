@@ -10,6 +10,7 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
 import { buildPolicyState } from '../api/service-policy-report.ts';
 import type { ServicePolicy } from '../ipvs/table/table-inputs.ts';
+import { formatNote } from './fail-back-notes.ts';
 import { carryHealth, type HealthOfService } from './health/carry-over.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
 import type { Quorum } from './health/quorum.ts';
@@ -23,6 +24,7 @@ import {
   updateServiceHealth,
 } from './health/service-health.ts';
 import { INACTIVE_RATING, rateService, type ServiceRating } from './health/service-rating.ts';
+import type { Lead } from './health/standbys.ts';
 import { findCheckControlledWeights, inferServiceHealth, resumeSlowStarts } from './initial-service-state.ts';
 import type { KernelWeights } from './kernel-weights.ts';
 import {
@@ -34,6 +36,8 @@ import {
 export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
+  /** Returns a function that says what the peers do with a service that has standbys. */
+  readonly readLeads?: () => (service: ServiceConfig) => Lead | undefined;
   readonly onEvent: (event: ServiceChange) => void;
   /** Called with the same changes, but only once for those that many services have in common. */
   readonly onSummary?: (event: ServiceChange) => void;
@@ -44,7 +48,7 @@ export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
 
 interface ServiceRecord {
   readonly service: ServiceConfig;
-  readonly rules: ServiceRules;
+  rules: ServiceRules;
   health: ServiceHealth;
   /** Replaces `health` as the starting point of the next evaluation. The events still describe the change of `health`. */
   restored?: ServiceHealth | undefined;
@@ -106,6 +110,13 @@ export class ServicePolicies {
     return new Map(records.map(({ service, health }) => [service.name, health]));
   }
 
+  /** @param listServed - returns the services for which this director has clients */
+  listFailBackNotes(listServed: () => ReadonlySet<string>): string[] {
+    const records = [...this.#services.values()].filter(({ service, rating }) => service.failBack && rating);
+    const served = records.length === 0 ? undefined : listServed();
+    return records.flatMap(({ service, health }) => (served?.has(service.name) ? formatNote(service, health) : []));
+  }
+
   /** Continues from an earlier state, so that neither the hysteresis of the quorum nor a slow start applies. */
   restoreHealth(name: string, earlier: HealthOfService): void {
     const record = this.#services.get(name);
@@ -120,8 +131,14 @@ export class ServicePolicies {
     const nowMs = clock.now();
     this.#members.refreshOverrides();
     const changes: ServiceChange[] = [];
+    let getLead: ((service: ServiceConfig) => Lead | undefined) | undefined;
     for (const record of this.#services.values()) {
-      const { service, rules, adopted } = record;
+      const { service, adopted } = record;
+      if (service.failBack !== undefined) {
+        getLead ??= this.#options.readLeads?.();
+        followLead(record, getLead?.(service));
+      }
+      const { rules } = record;
       const snapshot = this.#members.getSnapshot(service);
       // Skip a service whose realserver states are unchanged. Fail-open and the wait for a fail-back also end
       // with the passing of time.
@@ -223,6 +240,10 @@ export class ServicePolicies {
   hasLostQuorum(service: string): boolean {
     return this.#services.get(service)?.health.quorum === 'down';
   }
+}
+
+function followLead(record: ServiceRecord, lead: Lead | undefined): void {
+  if (lead !== record.rules.lead) Object.assign(record, { rules: { ...record.rules, lead }, snapshot: null });
 }
 
 function buildRules(service: ServiceConfig): ServiceRules {

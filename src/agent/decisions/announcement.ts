@@ -1,6 +1,7 @@
 /** Decides whether this director announces the VIPs of one announcement by BGP. */
 
 import type { AnnouncementConfig } from '../../model/config/schema/bgp.ts';
+import { ALL_FAILING, findLowerStep, type Rank } from '../../model/rank.ts';
 import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -8,20 +9,20 @@ import { CONTACT_TIMEOUT_MS, isInContact, isSilent, type Peer } from '../peer-sy
 import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
-import { ALL_FAILING, type Standing } from '../wire/standings.ts';
+import type { Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
-import { findObstacle, listObstacles, listSubjects, listTrackerObstacles, type Obstacle } from './obstacles.ts';
+import { findObstacle, listObstacles, listSubjects, listTrackerObstacles } from './obstacles.ts';
 import {
+  type Candidate,
   FALLBACKS,
   findShortfall,
   hasAny,
-  isBetter,
-  isWorse,
-  rateObstacles,
-  readStanding,
+  mustAbstain,
+  rankObstacles,
+  readRank,
   type Shortfall,
-  servesNothing,
-} from './standing.ts';
+  toStanding,
+} from './ranks.ts';
 
 /** The longest wait for the sync daemon and for equal drains. Both have their own alarms. */
 const CATCH_UP_MS = 30_000;
@@ -48,16 +49,15 @@ export interface AnnouncementDecision {
   readonly reason: string | null;
   /** Whether no peer should rely on this director. */
   readonly isDegraded: boolean;
+  readonly rank: Rank;
   readonly standing: Standing;
   readonly shortfall: Shortfall | undefined;
   /** When the agent got the announcement, or the director was last cut off. */
   readonly presentSinceMs: number;
 }
 
-interface Situation extends RoutingFacts {
-  readonly obstacles: readonly Obstacle[];
+interface Situation extends RoutingFacts, Candidate {
   readonly view: AgentView;
-  readonly own: Standing;
   readonly shortfall: Shortfall | undefined;
   readonly hasUnheardPeer: boolean;
   /** Whether neither a router nor a peer can be reached, so that this director misses new connections and drains. */
@@ -77,13 +77,12 @@ export function decideAnnouncement(
   const presentSinceMs = isCutOff ? nowMs : (before?.presentSinceMs ?? nowMs);
   const { vips, directors } = facts.config;
   const obstacles = [...listObstacles(view, facts), ...listTrackerObstacles(view, facts.trackers)];
+  const candidate = { ...facts, vips, obstacles, rank: rankObstacles(obstacles) };
   const partners = inContact.filter(({ director }) => directors.includes(director));
-  const shortfall = findShortfall(view, vips, obstacles, partners, before?.shortfall);
+  const shortfall = findShortfall(view, candidate, partners, before?.shortfall);
   const situation = {
-    ...facts,
+    ...candidate,
     view,
-    obstacles,
-    own: rateObstacles(vips[0] ?? '', obstacles),
     shortfall,
     hasUnheardPeer: inContact.length < peers.all.length,
     isCutOff,
@@ -109,7 +108,7 @@ function findWithdrawalReason(situation: Situation): string | undefined {
   // Standbys are a service's own plan for a failure, so only a peer that does not need them is a reason to withdraw.
   const service = findObstacle(obstacles, 'no-quorum', 'fail-open', ...(peer ? FALLBACKS : []))?.subject;
   if (service === undefined) return undefined;
-  if (peer && readStanding(peer, config.vips).failing === 0)
+  if (peer && readRank(situation.view, peer, config.vips).failing === 0)
     return `the checks of service ${service} fail here, but pass on ${peer.director}`;
   return peer || config.onQuorumLoss === 'withdraw' ? `service ${service} has too few healthy realservers` : undefined;
 }
@@ -118,17 +117,14 @@ function findWithdrawalReason(situation: Situation): string | undefined {
  * Returns a peer to which this director leaves the VIPs because of its own fault. It must announce them, so that a
  * fault of all directors never withdraws the whole site. A director that has no route yet need not be certain.
  */
-function findSuccessor({ view, config, services, obstacles, own, shortfall, hasLease }: Situation): Peer | undefined {
-  const isBetterPeer = (peer: Peer) => isBetter(view, config.vips, obstacles, peer);
-  if (hasLease) return shortfall?.isCertain ? listAnnouncingPeers(view, config).find(isBetterPeer) : undefined;
+function findSuccessor(situation: Situation): Peer | undefined {
+  const { view, config, vips, shortfall, hasLease } = situation;
+  const isBetter = (peer: Peer) => findShortfall(view, situation, [peer]) !== undefined;
+  if (hasLease) return shortfall?.isCertain ? listAnnouncingPeers(view, config).find(isBetter) : undefined;
   // The lease of a peer outlasts a restart of its agent.
-  return view.peers.all.find((peer) => {
-    if (isSilent(peer, 0, view.nowMs) || !hasAny(peer.lastMessage?.announcedVips, config.vips)) return false;
-    const other = readStanding(peer, config.vips);
-    return (
-      isBetterPeer(peer) || isWorse(own, other) || (servesNothing(services, obstacles) && other.failing < ALL_FAILING)
-    );
-  });
+  return view.peers.all
+    .filter((peer) => !isSilent(peer, 0, view.nowMs) && hasAny(peer.lastMessage?.announcedVips, vips))
+    .find((peer) => mustAbstain(situation, readRank(view, peer, vips)));
 }
 
 function findWaitReason(situation: Situation): string | undefined {
@@ -162,7 +158,7 @@ function findPeerWaitReason({
   stored,
   config,
   obstacles,
-  own,
+  rank,
   presentMs,
   hasUnheardPeer,
 }: Situation): string | undefined {
@@ -170,7 +166,7 @@ function findPeerWaitReason({
   const peers = listAnnouncingPeers(view, config);
   const different = peers.find((peer) => view.peers.withOtherLists.includes(peer));
   const isBroken = (peer: Peer) =>
-    peer.lastMessage?.degradedVips != null && readStanding(peer, config.vips).failing > own.failing;
+    peer.lastMessage?.degradedVips != null && findLowerStep(readRank(view, peer, config.vips), rank) === 'failing';
   const serving = peers.filter((peer) => !isBroken(peer));
   const newer = serving.find(
     ({ lastMessage: last }) => last && last.generation > stored.generation && last.hash !== stored.hash,
@@ -184,8 +180,9 @@ function findPeerWaitReason({
 }
 
 /** A director whose routes reach no router cannot take the traffic of a peer either. */
-function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegraded' | 'standing'> {
-  const { config, sessions, problem, obstacles, own, hasLease } = situation;
+function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegraded' | 'rank' | 'standing'> {
+  const { config, sessions, problem, obstacles, rank, hasLease } = situation;
+  const own = toStanding(situation);
   const isExported = sessions === null || config.vips.every((vip) => listExportedVips(sessions).has(vip));
   const isDegraded =
     problem !== null ||
@@ -193,7 +190,7 @@ function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegra
     findObstacle(obstacles, 'table-errors', 'degraded', 'tracker-down') !== undefined;
   const hasNoSession = sessions?.every(({ isEstablished }) => !isEstablished) ?? false;
   const isUnready = own.isUnready || problem !== null || (hasLease && !isExported);
-  return { isDegraded, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };
+  return { isDegraded, rank, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };
 }
 
 /** Lists the peers that are in contact and announce the same VIPs. */

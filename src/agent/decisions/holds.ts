@@ -9,28 +9,16 @@ import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { AgentView } from './agent-view.ts';
 import { listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
-import { readStanding } from './standing.ts';
+import { readStanding } from './ranks.ts';
 
 /** How long a peer's report that it is MASTER holds this director. The limit ends the hold if the supervisor dies. */
 export const PEER_MASTER_HOLD_MS = 15_000;
 
-/** An instance for which this director leaves the MASTER role to a healthier peer. */
-export interface Deferral {
-  readonly instance: string;
-  /** Completes "waits for …". */
-  readonly reason: string;
-  /** Completes "leaving the MASTER role to …". */
-  readonly description: string;
-  /** In epoch ms. */
-  readonly since: number;
-  /** False while the peer may still report the same failure. Such a deferral is no alarm. */
-  readonly isCertain: boolean;
-}
-
 export interface HoldRequests {
   readonly requested: readonly HoldRecord[];
   readonly joining: readonly Hold[];
-  readonly deferrals: readonly Deferral[];
+  /** The instances that leave the role to a peer that ranks higher. A reason completes "waits for …". */
+  readonly deferrals: readonly Pick<Hold, 'instance' | 'reason'>[];
   /** The holds for the peers that are MASTER without being heard (rivals.ts). */
   readonly rivals: readonly Hold[];
   readonly restraints: Restraints;

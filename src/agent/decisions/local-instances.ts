@@ -1,27 +1,34 @@
 /** Lists the VRRP instances that this director takes part in, and the groups in which they move. */
+import { type Address, isLinkLocal } from '../../model/address.ts';
 import { groupBySyncGroup } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import { GRACE_INTERVALS } from '../vrrp/protocol/restraints.ts';
 import { mapInstanceServices } from './obstacles.ts';
 
 export interface LocalInstance extends InstanceConfig {
   /** The first VIP, by which the directors know the instance, whatever its name and VRID. */
   readonly id: string;
   readonly ids: readonly string[];
+  readonly addresses: readonly Address[];
+  /** The addresses and marks of its IPVS services. */
+  readonly serviceIds: readonly (string | number)[];
+  /** The `dip` of each director on the network of this instance. */
+  readonly peerAddresses: ReadonlyMap<string, Address>;
   readonly priority: number;
   /** Whether it advertises on the interface that peer sync uses. */
   readonly sharesNetwork: boolean;
 }
 
 /** A sync group, or an instance that has none. */
-export interface LocalGroup {
-  /** The ID of the first member. */
-  readonly id: string;
+export interface LocalGroup extends Pick<LocalInstance, 'id' | 'ids' | 'addresses' | 'serviceIds'> {
   readonly members: readonly LocalInstance[];
   readonly services: readonly string[];
   readonly preempts: boolean;
+  readonly hasForeignPeers: boolean;
+  readonly graceMs: number;
 }
 
 export function listLocalInstances(stored: StoredConfig | null): readonly LocalInstance[] {
@@ -33,20 +40,51 @@ export function listLocalGroups(stored: StoredConfig | null): readonly LocalGrou
 }
 
 const index = memoize(({ config, self }: StoredConfig) => {
-  const syncInterface = config.directors.find(({ name }) => name === self)?.dips[0]?.interface;
+  const dips = new Map(config.directors.map((director) => [director.name, director.dips]));
+  const byVip = Map.groupBy(
+    config.services.flatMap(({ listen, mark }) => listen.map(({ address }) => ({ address, id: mark ?? address }))),
+    ({ address }) => address,
+  );
+  // The marked packets of a service without `listen` can be for any VIP.
+  const anyVip = config.services.flatMap(({ listen, mark }) => (listen.length === 0 ? (mark ?? []) : []));
   const instances = config.instances.flatMap((instance): LocalInstance[] => {
     const [own, ids] = [instance.speakers.find(({ director }) => director === self), listInstanceIds(instance)];
     if (own === undefined) return [];
+    const addresses = [...instance.vips, ...instance.extraVips].map(({ address }) => address);
+    const serviceIds = [
+      ...new Set([...addresses.flatMap((vip) => byVip.get(vip)?.map(({ id }) => id) ?? []), ...anyVip]),
+    ];
+    const peerAddresses = new Map(
+      instance.speakers.flatMap(({ director, interface: device }) => {
+        const dip = dips.get(director)?.find((one) => one.interface === device && !isLinkLocal(one.address));
+        return dip ? [[director, dip.address] as const] : [];
+      }),
+    );
+    const sharesNetwork = own.interface === dips.get(self)?.[0]?.interface;
     return [
-      { ...instance, id: ids[0] ?? '', ids, priority: own.priority, sharesNetwork: own.interface === syncInterface },
+      {
+        ...instance,
+        id: ids[0] ?? '',
+        ids,
+        addresses,
+        serviceIds,
+        peerAddresses,
+        priority: own.priority,
+        sharesNetwork,
+      },
     ];
   });
   const groups = groupBySyncGroup(config, instances).map(
     (members): LocalGroup => ({
       id: members[0]?.id ?? '',
+      ids: members.flatMap(({ ids }) => ids),
+      addresses: members.flatMap(({ addresses }) => addresses),
+      serviceIds: [...new Set(members.flatMap(({ serviceIds }) => serviceIds))],
       members,
       services: [...new Set(members.flatMap(({ name }) => mapInstanceServices(config).get(name) ?? []))],
       preempts: members.some(({ preempt }) => preempt),
+      hasForeignPeers: members.some(({ foreignPeers }) => foreignPeers.length > 0),
+      graceMs: GRACE_INTERVALS * Math.max(...members.map(({ advertIntervalMs }) => advertIntervalMs)),
     }),
   );
   return { instances, groups };

@@ -6,16 +6,19 @@ import { CONTACT_TIMEOUT_MS, isInContact, listPeerMasters } from '../peer-sync/p
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
-import { readStanding } from './standing.ts';
+import { readStanding } from './ranks.ts';
 
 /** The claim of the previous MASTER ends within this time after a takeover, which has its own announcements. */
 const TAKEOVER_MS = 1_000;
 /** A rival that receives nothing never steps down, and its refreshes draw the clients. They are overridden this often. */
 const OVERRIDE_MS = 3_000;
+/** A new MASTER that no client has reached announces this often at first. Later, it waits a tenth of its age. */
+const REPEAT_MS = 2_000;
 
 export interface ReclaimDecision {
-  /** The instances that announce now. */
+  /** The instances that announce now, and the new MASTERs that repeat their announcement. */
   readonly instances: readonly string[];
+  readonly repeating: readonly string[];
   /** The peers that have been silent long enough to become MASTER unnoticed. */
   readonly silent: ReadonlySet<string>;
   /** The first VIP of each instance for which a peer is MASTER. */
@@ -32,7 +35,7 @@ export function decideReclaims(view: AgentView, before?: ReclaimDecision): Recla
   const masters = vrrp.instances.filter(({ state }) => state === 'MASTER');
   const disturbed = new Set(masters.filter((master) => isDisturbed(view, master, before)).map(({ name }) => name));
   const now = { silent, claimed: listPeerMasters(peers.all, nowMs), disturbed, atMs: nowMs };
-  if (before === undefined) return { ...now, instances: [] };
+  if (before === undefined) return { ...now, instances: [], repeating: [] };
 
   const recovered = masters.filter(({ name }) => before.disturbed.has(name) && !disturbed.has(name));
   const due = [
@@ -40,7 +43,15 @@ export function decideReclaims(view: AgentView, before?: ReclaimDecision): Recla
     ...selectAfterRival(view, masters, before, now),
     ...selectOverriding(view, masters, before),
   ];
-  return { ...now, instances: [...new Set(due.map(({ name }) => name))] };
+  const repeating = [...vrrp.unreached].flatMap(([name, ageMs]) =>
+    countRepeats(ageMs) > countRepeats(ageMs - (nowMs - before.atMs)) ? name : [],
+  );
+  return { ...now, instances: [...new Set(due.map(({ name }) => name))], repeating };
+}
+
+function countRepeats(ageMs: number): number {
+  const steps = Math.max(0, ageMs) / REPEAT_MS;
+  return Math.floor(steps <= 10 ? steps : 10 + Math.log(steps / 10) / Math.log(1.1));
 }
 
 /** A hand-over can fail after a peer has taken over. After a cut, no peer may be left whose return would show it. */

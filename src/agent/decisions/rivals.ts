@@ -5,13 +5,14 @@
  * A message proves nothing about another network, whose two halves may each need a MASTER. The rule therefore applies
  * to an instance on another network only while the configurations differ.
  */
+import { BEST_RANK, findLowerStep } from '../../model/rank.ts';
 import { hasConfig, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
 import { type LocalInstance, listLocalInstances } from './local-instances.ts';
-import { hasAny, isWorse, readStanding } from './standing.ts';
+import { hasAny, readStanding } from './ranks.ts';
 
 /** Advertisements count as missing, and VRRP as unable to end a contest, after this many intervals of at least 1 s. */
 const PATIENCE_INTERVALS = 1.5;
@@ -161,11 +162,16 @@ function mustGiveWay(view: AgentView, instance: LocalInstance, isMaster: boolean
   const [other, { generation = 0, standings } = {}] = [readStanding(peer, instance.ids), peer.lastMessage ?? undefined];
   const [ownGeneration, self] = [view.peers.toldGeneration, view.stored?.self ?? ''];
   if (!isMaster && instance.sharesNetwork) return !other.isLeaving;
+  const [ownRank, otherRank] = [
+    { ...BEST_RANK, ...own },
+    { ...BEST_RANK, ...other },
+  ];
+  const [below, above] = [findLowerStep(ownRank, otherRank), findLowerStep(otherRank, ownRank)];
   // An older release never concedes, and does not announce the VIPs again after this director has.
-  if (standings === undefined) return instance.sharesNetwork && own.isUnproven && !isWorse(other, own);
-  if (isWorse(own, other) || isWorse(other, own)) return isWorse(own, other);
+  if (standings === undefined) return instance.sharesNetwork && own.isUnproven && above === undefined;
+  const step = below ?? above;
+  if (step !== undefined && (instance.sharesNetwork || step !== 'unproven')) return below !== undefined;
   if (!instance.sharesNetwork) return generation > ownGeneration;
-  if (own.isUnproven !== other.isUnproven) return own.isUnproven;
   if (own.isUnready !== other.isUnready) return own.isUnready;
   return generation === ownGeneration ? peer.director < self : generation > ownGeneration;
 }

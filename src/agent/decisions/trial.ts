@@ -7,11 +7,11 @@ import { findPreviousService } from '../../model/config/find-service.ts';
 import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
+import { findLowerStep, type Rank } from '../../model/rank.ts';
 import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { UndoCause } from '../config/active-config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { isInContact } from '../peer-sync/peer-state.ts';
-import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
 
 /** A change can put an instance into FAULT for a moment, for example while it gets another interface. */
@@ -23,28 +23,31 @@ const OWNER_PRIORITY = 255;
 export interface TrialWatch {
   /** The services that had their quorum before the trial. */
   readonly healthy: ReadonlySet<string>;
-  /** The result of {@link listFaults} before the trial. */
-  readonly faults: readonly string[];
+  /** The services that needed their standbys, and the ranks, before the trial. */
+  readonly onStandbys: ReadonlySet<string>;
+  readonly ranks: Serving['ranks'];
   /** The VIPs whose instance has been MASTER or BACKUP. */
   readonly working: ReadonlySet<string>;
   /** The VIPs that another router has served while this director did not. */
   readonly followed: ReadonlySet<string>;
 }
 
-export interface Announcements {
+export interface Serving {
   /** The first VIP of each announcement for which this director has a lease. */
   readonly announced: readonly string[];
-  readonly trackers: readonly TrackerReport[];
+  /** By the first VIP of each sync group, instance or announcement. */
+  readonly ranks: ReadonlyMap<string, Rank>;
 }
 
-export function watchTrial(view: AgentView, { announced, trackers }: Announcements, before?: TrialWatch): TrialWatch {
+export function watchTrial(view: AgentView, { announced, ranks }: Serving, before?: TrialWatch): TrialWatch {
   const { instances } = view.vrrp;
   const own = new Set([...announced, ...instances.filter(({ state }) => state === 'MASTER').flatMap(listRouterIds)]);
   const heard = instances.filter(({ state, master }) => state === 'BACKUP' && master !== null).flatMap(listRouterIds);
   const working = instances.filter(({ state }) => state === 'MASTER' || state === 'BACKUP').flatMap(listRouterIds);
   return {
-    healthy: before?.healthy ?? new Set(listServices(view, 'confirmed', 'unconfirmed')),
-    faults: before?.faults ?? listFaults(view, trackers),
+    healthy: before?.healthy ?? listServices(view, ({ quorum }) => quorum === 'confirmed' || quorum === 'unconfirmed'),
+    onStandbys: before?.onStandbys ?? listServices(view, ({ needsStandbys }) => needsStandbys),
+    ranks: before?.ranks ?? ranks,
     working: new Set([...(before?.working ?? []), ...working]),
     followed: new Set([
       ...(before?.followed ?? []),
@@ -56,7 +59,7 @@ export function watchTrial(view: AgentView, { announced, trackers }: Announcemen
 /** Returns why the director must return to the confirmed configuration now, if it must. */
 export function findUndoCause(
   view: AgentView,
-  { announced, trackers }: Announcements,
+  { announced, ranks }: Serving,
   confirmed: StoredConfig,
   watch: TrialWatch,
 ): UndoCause | undefined {
@@ -65,14 +68,13 @@ export function findUndoCause(
   const isNeeded = masters.length + announced.length > 0 || peerVips.size === 0;
   const harm = (isNeeded ? findBrokenService(view, confirmed, watch) : undefined) ?? findFault(view, peerVips, watch);
   if (harm !== undefined) return harm;
-  // An instance does not preempt during a trial (restraints.ts), so its MASTER has failed or has asked to be replaced.
+  // An instance does not preempt during a trial (preemption.ts), so its MASTER has failed or has asked to be replaced.
   const taken =
     masters.find((own) => own.priority !== OWNER_PRIORITY && listRouterIds(own).some((id) => watch.followed.has(id)))
       ?.name ?? announced.find((vip) => watch.followed.has(vip) && !peerVips.has(vip));
   if (taken === undefined) return undefined;
   // After a repair, the confirmed configuration would serve the clients worse.
-  const faults = new Set(listFaults(view, trackers));
-  if (watch.faults.some((fault) => !faults.has(fault))) return undefined;
+  if ([...watch.ranks].some(([vip, old]) => findLowerStep(old, ranks.get(vip) ?? old))) return undefined;
   return { cause: 'takeover', reason: `this director had to take over ${taken} before lvsctl had verified the change` };
 }
 
@@ -81,10 +83,10 @@ const getOwnConfig = memoize(({ config, self }: StoredConfig) => selectDirectorC
 function findBrokenService(
   { stored, checks }: AgentView,
   confirmed: StoredConfig,
-  { healthy, faults }: TrialWatch,
+  { healthy, onStandbys }: TrialWatch,
 ): UndoCause | undefined {
   for (const service of stored?.config.services ?? []) {
-    const harm = describeHarm(checks.getRating(service.name), faults.includes(`standbys ${service.name}`));
+    const harm = describeHarm(checks.getRating(service.name), onStandbys.has(service.name));
     if (harm === undefined) continue;
     const previous = findPreviousService(getOwnConfig(confirmed), service);
     if (previous === undefined) continue;
@@ -117,20 +119,6 @@ function listPeerVips({ peers, nowMs }: AgentView): Set<string> {
   return new Set(messages.flatMap(({ masters, announcedVips = [] }) => [...masters, ...announcedVips]));
 }
 
-function listServices({ stored, checks }: AgentView, ...quorums: string[]): string[] {
-  return (stored?.config.services ?? []).flatMap(({ name }) =>
-    quorums.includes(checks.getRating(name).quorum) ? name : [],
-  );
-}
-
-function listFaults(view: AgentView, announcedTrackers: readonly TrackerReport[]): string[] {
-  const services = view.stored?.config.services ?? [];
-  const trackers = [...view.vrrp.instances.flatMap((own) => own.trackers ?? []), ...announcedTrackers];
-  return [
-    ...services.flatMap(({ name }) => (view.checks.getRating(name).needsStandbys ? `standbys ${name}` : [])),
-    ...trackers.flatMap(({ kind, name, isDown }) => (isDown ? `${kind} tracker ${name}` : [])),
-    ...listServices(view, 'lost').map((name) => `service ${name}`),
-    ...view.vrrp.instances.flatMap(({ name, state }) => (state === 'FAULT' ? `instance ${name}` : [])),
-    ...(view.table.errorsSinceMs === null ? [] : ['table']),
-  ];
+function listServices({ stored, checks }: AgentView, test: (rating: ServiceRating) => boolean): Set<string> {
+  return new Set(stored?.config.services.flatMap(({ name }) => (test(checks.getRating(name)) ? name : [])));
 }

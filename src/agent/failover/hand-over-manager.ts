@@ -79,15 +79,9 @@ export class HandOverManager {
   readonly #lostRoles = new Map<string, string>();
   /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
-  /**
-   * True if the firewall rules are installed that mark packets for forwarding to the old MASTER. Without these rules,
-   * the kernel would schedule packets of existing connections as new connections.
-   */
+  /** Without the rules that mark relayed packets, the kernel would schedule them as new connections. */
   #isMarked: boolean;
-  /**
-   * The instances that, at the last reconciliation, had handed over the MASTER role and were still serving old
-   * connections.
-   */
+  /** As of the last reconciliation. */
   #lameDucks = new Map<string, LameDuck>();
   #leftMasterAtMs = Number.NEGATIVE_INFINITY;
 
@@ -110,11 +104,7 @@ export class HandOverManager {
     return config === null ? [] : buildRelayServices(config, this.#orders);
   }
 
-  /**
-   * The firewall rules that a new MASTER needs in order to forward existing connections to the old MASTER. The rules
-   * mark the packets of those connections. They are installed in advance for every instance that this director could
-   * take over, because installing them during a failover would take too long.
-   */
+  /** The rules that mark relayed packets. A BACKUP has them in advance, because a failover cannot wait for them. */
   get markings(): readonly FwmarkRule[] {
     const config = this.#config;
     const names = new Set([...this.#standbyInstances, ...this.#orders.map(({ instance }) => instance)]);
@@ -155,24 +145,18 @@ export class HandOverManager {
   }
 
   recordHandOver({ instance, outcome, cause }: Extract<FromVrrp, { type: 'hand-over' }>): void {
-    const { journal } = this.#options;
-    if (outcome === 'begun')
-      journal.record('notice', 'vrrp.hand_over_started', `${instance}: handing over the MASTER role (${cause})`, {
-        instance,
-      });
-    else
-      journal.record(
-        'warning',
-        'vrrp.hand_over_failed',
-        `${instance}: the hand-over failed and this director is still MASTER: ${cause}`,
-        { instance },
-      );
+    const [level, code, text] =
+      outcome === 'begun'
+        ? (['notice', 'vrrp.hand_over_started', `handing over the MASTER role (${cause})`] as const)
+        : ([
+            'warning',
+            'vrrp.hand_over_failed',
+            `the hand-over failed and this director is still MASTER: ${cause}`,
+          ] as const);
+    this.#options.journal.record(level, code, `${instance}: ${text}`, { instance });
   }
 
-  /**
-   * Prepares a planned takeover: makes this director forward existing connections to the current MASTER at address
-   * `to`. Then sends `relay-ready` to the VRRP process, which waits for that message before it becomes MASTER.
-   */
+  /** Relays existing connections to the MASTER at address `to`. The VRRP process waits for `relay-ready`. */
   prepareRelay(instance: string, to: string): void {
     const [config, order] = [this.#config, this.#buildRelayOrder(instance, to)];
     if (config === null || order === undefined || !isRelayed(config, order))
@@ -202,11 +186,7 @@ export class HandOverManager {
     }
   }
 
-  /**
-   * Expires the entries of closed connections in this director's IPVS connection table before it becomes MASTER. A
-   * client may have reused the source port of a closed connection for a new one through the old MASTER. The stale entry
-   * would then send those packets to the wrong realserver.
-   */
+  /** A client may have reused the port of a closed connection, whose entry would send it to the wrong realserver. */
   async #expireClosedConnections(instances: readonly string[]): Promise<void> {
     const { view, closed, journal } = this.#options;
     const config = this.#config;
@@ -218,11 +198,8 @@ export class HandOverManager {
         endpoint,
       );
     } catch (error) {
-      journal.log(
-        'warning',
-        'ipvs.expire_failed',
-        `cannot expire closed connections before the hand-over: ${(error as Error).message}`,
-      );
+      const message = `cannot expire closed connections before the hand-over: ${(error as Error).message}`;
+      journal.log('warning', 'ipvs.expire_failed', message);
     }
   }
 
@@ -234,20 +211,13 @@ export class HandOverManager {
     return director === undefined ? undefined : { instance, director, to: address, since: clock.wall() };
   }
 
-  /**
-   * Stops forwarding the connections of some instances to the old MASTER.
-   * @returns the number of relays (forwarding setups) that were ended
-   */
+  /** @returns the number of relays that were ended */
   async endRelays(instances: readonly string[], reason: string): Promise<number> {
     const ended = this.#relays.filter(({ order }) => instances.includes(order.instance));
     if (ended.length > 0) await this.#removeRelays(ended, () => reason);
     return ended.length;
   }
 
-  /**
-   * Handles a status report from the VRRP process. Records the instances for which this director is not MASTER, and
-   * updates the sysctls that are set temporarily during a planned failover.
-   */
   onReport(instances: readonly InstanceReport[]): void {
     this.#standbyInstances = instances.flatMap(({ name, state }) => (state === 'MASTER' ? [] : [name]));
     this.#updateSysctls(instances);
@@ -262,10 +232,7 @@ export class HandOverManager {
     this.#updateSysctls(instances);
   }
 
-  /**
-   * Handles a VRRP state transition. As soon as this director loses the MASTER role, it stops forwarding connections to
-   * the old MASTER. Otherwise two directors could forward to each other and create a packet loop.
-   */
+  /** A relay ends as soon as this director loses the role, or two directors could forward to each other in a loop. */
   onTransition({ instance, from, to }: Extract<FromVrrp, { type: 'transition' }>): void {
     const isForInstance = ({ order }: RelayProgress): boolean => order.instance === instance;
     this.#lameDucks.delete(instance);
@@ -336,15 +303,8 @@ export class HandOverManager {
     this.#saveRelays(this.#relays.filter((relay) => !ended.includes(relay)));
     for (const relay of ended) {
       const { instance, to } = relay.order;
-      this.#options.journal.log(
-        'info',
-        'vrrp.relay_ended',
-        `${instance}: stopped relaying connections to ${to}: ${getReason(relay)}`,
-        {
-          instance,
-          to,
-        },
-      );
+      const message = `${instance}: stopped relaying connections to ${to}: ${getReason(relay)}`;
+      this.#options.journal.log('info', 'vrrp.relay_ended', message, { instance, to });
     }
     this.#updateSysctls(this.#instances ?? []);
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
@@ -367,10 +327,7 @@ export class HandOverManager {
     return config !== null && countInstanceConnections(config, instance, this.#options.view.table.entries) === 0;
   }
 
-  /**
-   * Sets the sysctls that are needed temporarily during a planned failover. An old MASTER that is still MASTER of
-   * another instance does not sync on every packet, because the sysctl applies to all traffic.
-   */
+  /** A lame duck that is MASTER of another instance does not sync every packet, because that applies to all traffic. */
   #updateSysctls(instances: readonly InstanceReport[]): void {
     const config = this.#config;
     const hasBusyLameDuck = instances.some(

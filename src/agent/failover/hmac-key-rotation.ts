@@ -27,21 +27,11 @@ import {
 } from '../vrrp/protocol/key-rotation.ts';
 import type { ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-/**
- * How long to keep accepting VRRP advertisements signed with an old HMAC key. The key is dropped when two conditions
- * have held for this long: all directors have the same configuration, and no advertisement uses the old key. Directors
- * report their configuration every second.
- */
+/** An old key is accepted until all directors have had the same configuration, and none has used it, for this long. */
 const RETIRE_DELAY_MS = 60_000;
-/**
- * How long to keep accepting advertisements signed with an old HMAC key if the instance includes a VRRP router that
- * lvsctl does not manage. The delay is long because the key on that router must be changed by hand.
- */
+/** The same with an unmanaged router, whose key must be changed by hand. */
 const RETIRE_DELAY_FOREIGN_MS = 600_000;
-/**
- * A key rotation that is still unfinished after this time raises an alarm. `lvsctl apply` should finish within this
- * time.
- */
+/** An unfinished rotation raises an alarm after this time, within which `lvsctl apply` should finish. */
 const SYNC_TIMEOUT_MS = 60_000;
 
 export interface KeyRotatorOptions extends Runtime {
@@ -71,10 +61,7 @@ export class KeyRotator {
     this.#states = this.#file.read() ?? this.#readFromLastGood();
   }
 
-  /**
-   * Updates the key rotation state for a new configuration. Call this before the configuration is sent to the VRRP
-   * process.
-   */
+  /** Call this before the VRRP process gets the configuration. */
   configure(stored: StoredConfig | null): void {
     const renames = findRenamedInstances(this.#stored?.config, stored?.config);
     this.#stored = stored;
@@ -84,11 +71,7 @@ export class KeyRotator {
     this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 
-  /**
-   * Advances the rotation of the HMAC keys that sign VRRP advertisements. An instance starts signing with the new key
-   * once all directors have confirmed it, and later stops accepting the old key. Called periodically and for every message from
-   * another director.
-   */
+  /** Signs with the new key once all directors have confirmed it, and later retires the old key. */
   advance(): void {
     const { view } = this.#options;
     // A director that goes back must not have used the new key. Its peers wait too, because it reports the old generation.

@@ -7,15 +7,22 @@
  * no services or has unmanaged peers, which could otherwise preempt it.
  */
 
-import type { StoredConfig } from '../config/config-schema.ts';
+import type { Address } from '../../model/address.ts';
 import type { AgentView, Doubt } from '../decisions/agent-view.ts';
+import { type LocalGroup, listLocalGroups } from '../decisions/local-instances.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import { type Group, type LinkSigns, listGroups, type Observation, observe } from './isolation-signs.ts';
+import { type Takeover, watchTakeover } from './client-activity.ts';
+import { type LinkSigns, type Observation, observe } from './isolation-signs.ts';
 import { toDoubt, type Watch, watchMaster } from './master-doubt.ts';
 
-interface TrackedGroup extends Group {
-  progress?: Progress;
-  watch?: Watch | undefined;
+const RESOLVE_MS = 1_000;
+
+interface TrackedGroup {
+  readonly group: LocalGroup;
+  readonly progress: Progress;
+  readonly watch: Watch | undefined;
+  readonly doubt: Doubt | undefined;
+  readonly takeovers: readonly (Takeover | undefined)[];
 }
 
 interface Progress {
@@ -28,37 +35,75 @@ interface Progress {
 export class IsolationTracker {
   unproven: ReadonlySet<string> = new Set();
   doubts: ReadonlyMap<string, Doubt> = new Map();
-  #groups: readonly TrackedGroup[] = [];
-
-  configure(stored: StoredConfig | null): void {
-    const before = new Map(this.#groups.map((group) => [group.routerIds[0], group]));
-    this.#groups = (stored === null ? [] : listGroups(stored)).map((group) => ({
-      ...before.get(group.routerIds[0]),
-      ...group,
-    }));
-  }
+  unreached: ReadonlyMap<string, number> = new Map();
+  /** By the ID of the group. */
+  #groups = new Map<string, TrackedGroup>();
+  #unresolved: ReadonlySet<Address> = new Set();
+  #resolveAtMs = 0;
 
   /** Call this about once a second, and after VRRP transitions. */
   update(view: AgentView, links: LinkSigns): void {
-    const observation = observe(view, this.#groups, links);
-    const doubts = new Map<string, Doubt>();
-    const names = this.#groups.flatMap((group) => {
-      const reports = group.names.flatMap((name) => observation.reports.get(name) ?? []);
-      // A BACKUP that cannot report itself would preempt the low priority, only to be preempted in turn.
-      const wouldFlap = group.preempts && (group.hasForeignPeers || view.peers.all.length === 0);
-      if (reports.length === 0 || wouldFlap) return [];
-      group.progress = advance(group, reports, observation);
-      group.watch = watchMaster(view, group, reports, observation, group.watch);
-      const doubt = group.watch && toDoubt(view, group, group.watch, reports, observation);
-      if (doubt !== undefined) for (const name of group.names) doubts.set(name, doubt);
-      return group.progress.isProven ? [] : group.names;
-    });
-    [this.unproven, this.doubts] = [new Set(names), doubts];
+    const observation = observe(view, links, this.#unresolved);
+    const groups = listLocalGroups(view.stored).flatMap(
+      (group) => track(view, group, observation, this.#groups.get(group.id)) ?? [],
+    );
+    const members = groups.flatMap((own) => own.group.members.map(({ name }) => ({ name, ...own })));
+    this.#groups = new Map(groups.map((own) => [own.group.id, own]));
+    this.unproven = new Set(members.flatMap(({ name, progress }) => (progress.isProven ? [] : name)));
+    this.doubts = new Map(members.flatMap(({ name, doubt }) => (doubt ? [[name, doubt]] : [])));
+    this.unreached = new Map(groups.flatMap((own) => listUnreached(view, own, observation)));
+    links.clientTraffic.retain(new Set(observation.samples.keys()));
+    if (view.nowMs < this.#resolveAtMs) return;
+    const addresses = [...observation.asked];
+    if (addresses.length === 0) this.#unresolved = new Set();
+    else {
+      this.#resolveAtMs = view.nowMs + RESOLVE_MS;
+      void this.#resolve(addresses, links);
+    }
+  }
+
+  async #resolve(addresses: readonly Address[], { resolveMacs }: LinkSigns): Promise<void> {
+    const macs = await resolveMacs(addresses).catch(() => undefined);
+    this.#unresolved = new Set(addresses.filter((address) => macs?.has(address) === false));
   }
 }
 
-function advance(group: TrackedGroup, reports: readonly InstanceReport[], observation: Observation): Progress {
-  const { progress, routerIds, hasForeignPeers, graceMs } = group;
+function track(
+  view: AgentView,
+  group: LocalGroup,
+  observation: Observation,
+  last?: TrackedGroup,
+): TrackedGroup | undefined {
+  const { members, preempts, hasForeignPeers } = group;
+  if (!hasForeignPeers && members.every(({ speakers }) => speakers.length === 1)) return undefined;
+  // A BACKUP that cannot report itself would preempt the low priority, only to be preempted in turn.
+  if (preempts && (hasForeignPeers || view.peers.all.length === 0)) return undefined;
+  const reports = members.flatMap(({ name }) => observation.reports.get(name) ?? []);
+  // After a rename, the VRRP process still reports the old name for a moment.
+  if (reports.length === 0) return last;
+  const watch = watchMaster(view, group, reports, observation, last?.watch);
+  return {
+    group,
+    progress: advance(group, reports, observation, last?.progress),
+    watch,
+    doubt: watch && toDoubt(view, group, watch, reports, observation),
+    takeovers: members.map((member, index) => watchTakeover(view.wallMs, member, observation, last?.takeovers[index])),
+  };
+}
+
+/** A MASTER that hears no peer may receive nothing, and its announcements would draw the clients from a better one. */
+function listUnreached({ wallMs }: AgentView, { group, takeovers }: TrackedGroup, observation: Observation) {
+  if (observation.peersInContact === 'none' || group.ids.some((id) => observation.peerMasters.has(id))) return [];
+  return takeovers.flatMap((own) => (own?.isReached === false ? [[own.name, wallMs - own.since] as const] : []));
+}
+
+function advance(
+  group: LocalGroup,
+  reports: readonly InstanceReport[],
+  observation: Observation,
+  progress?: Progress,
+): Progress {
+  const { ids, hasForeignPeers, graceMs } = group;
   const { nowMs, peersInContact, peerMasters, countPackets } = observation;
   const isMaster = reports.some(({ state }) => state === 'MASTER');
   if (isMaster && progress?.isProven && progress.packetsBefore !== null) return progress;
@@ -66,7 +111,7 @@ function advance(group: TrackedGroup, reports: readonly InstanceReport[], observ
   const before = progress ?? { contactSinceMs: nowMs - graceMs, packetsBefore: 0 };
   const packets = isMaster ? countPackets(group) : 0;
   const packetsBefore = before.packetsBefore ?? packets;
-  const isUnclaimed = peersInContact !== 'none' && !hasForeignPeers && !routerIds.some((id) => peerMasters.has(id));
+  const isUnclaimed = peersInContact !== 'none' && !hasForeignPeers && !ids.some((id) => peerMasters.has(id));
   const hasContact = isUnclaimed || packets > packetsBefore || isProvenByLinks(group, reports, observation);
   const sinceMs = before.contactSinceMs ?? nowMs;
   return {
@@ -76,7 +121,11 @@ function advance(group: TrackedGroup, reports: readonly InstanceReport[], observ
   };
 }
 
-function isProvenByLinks(group: Group, reports: readonly InstanceReport[], { hasNeighbours }: Observation): boolean {
+function isProvenByLinks(
+  group: LocalGroup,
+  reports: readonly InstanceReport[],
+  { hasNeighbours }: Observation,
+): boolean {
   if (!group.hasForeignPeers && group.serviceIds.length > 0) return false;
   return reports.every((own) => (own.state === 'BACKUP' && own.master !== null) || hasNeighbours(own.interface));
 }

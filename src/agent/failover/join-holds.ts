@@ -1,7 +1,6 @@
 /**
- * Keeps a director that joins a running VRRP instance from becoming MASTER until it has received an advertisement from
- * that instance's MASTER. If VRRP is blocked between the directors, the new director would otherwise become a second
- * MASTER. This restriction is called a join hold. Join holds do not expire, and they survive a reboot.
+ * Keeps a director that joins a running instance BACKUP until it has heard the MASTER, because VRRP may be blocked between
+ * them. Such a join hold does not expire, and survives a reboot.
  */
 
 import type { Renames } from '../../model/config/renamed-instances.ts';

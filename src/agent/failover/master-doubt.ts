@@ -3,11 +3,12 @@
  * depends on their clients and their checks (vrrp/protocol/restraints.ts).
  */
 import type { AgentView, Doubt } from '../decisions/agent-view.ts';
-import { readStanding } from '../decisions/standing.ts';
+import type { LocalGroup } from '../decisions/local-instances.ts';
+import { readStanding } from '../decisions/ranks.ts';
 import { CONTACT_TIMEOUT_MS, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { type ClientActivity, trackClients } from './client-activity.ts';
-import type { Group, Observation } from './isolation-signs.ts';
+import type { Observation } from './isolation-signs.ts';
 
 /** What a MASTER has seen since it came into doubt. */
 export interface Watch extends ClientActivity {
@@ -17,7 +18,11 @@ export interface Watch extends ClientActivity {
 }
 
 /** A lower priority is safe only if all routers follow the same rule. */
-function takesPart(peers: readonly Peer[], { hasForeignPeers }: Group, reports: readonly InstanceReport[]): boolean {
+function takesPart(
+  peers: readonly Peer[],
+  { hasForeignPeers }: LocalGroup,
+  reports: readonly InstanceReport[],
+): boolean {
   if (!reports.some(({ state }) => state === 'MASTER')) return false;
   const hasOlderPeer = peers.some(({ lastMessage }) => lastMessage !== null && lastMessage.standings === undefined);
   return peers.length > 0 && !hasOlderPeer && !hasForeignPeers;
@@ -25,7 +30,7 @@ function takesPart(peers: readonly Peer[], { hasForeignPeers }: Group, reports: 
 
 export function watchMaster(
   { peers }: AgentView,
-  group: Group,
+  group: LocalGroup,
   reports: readonly InstanceReport[],
   observation: Observation,
   before: Watch | undefined,
@@ -45,23 +50,26 @@ export function watchMaster(
 }
 
 /** During a migration, a peer that has never been heard runs keepalived. Its preemption would end a proxy's connections. */
-function mayLoseToKeepalived(peers: readonly Peer[], { serviceIds }: Group): boolean {
+function mayLoseToKeepalived(peers: readonly Peer[], { serviceIds }: LocalGroup): boolean {
   return serviceIds.length === 0 && peers.some(({ lastMessage }) => lastMessage === null);
 }
 
 function isContested(
   peers: readonly Peer[],
-  { names, routerIds }: Group,
-  { nowMs, peerMasters }: Observation,
+  group: LocalGroup,
+  { nowMs, peerMasters, isSevered }: Observation,
 ): boolean {
-  if (routerIds.some((id) => peerMasters.has(id))) return true;
-  // A sync group that can send on only one of its networks keeps its BACKUP from taking over.
-  return names.length > 1 && peers.some((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
+  if (group.ids.some((id) => peerMasters.has(id))) return true;
+  if (group.members.length === 1) return false;
+  // A sync group that has lost only one of its networks keeps its BACKUP from taking over. With services, the health
+  // checks watch the other networks.
+  const isUnheard = peers.some((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
+  return isUnheard || (group.serviceIds.length === 0 && group.members.some(isSevered));
 }
 
 export function toDoubt(
   { peers }: AgentView,
-  group: Group,
+  group: LocalGroup,
   watch: Watch,
   reports: readonly InstanceReport[],
   observation: Observation,
@@ -73,7 +81,7 @@ export function toDoubt(
   const mayLower = !preempts || (nowMs - watch.sinceMs >= PEER_TIMEOUT_MS - CONTACT_TIMEOUT_MS && !isOnlySyncLost);
   const hasNoClients = nowMs - watch.renewedMs < graceMs && nowMs <= watch.idleUntilMs;
   // A rival that hears nothing keeps advertising, and must not win during a pause in the traffic.
-  const isIdleRival = (peer: Peer) => isInContact(peer, nowMs) && readStanding(peer, group.routerIds).isUnproven;
+  const isIdleRival = (peer: Peer) => isInContact(peer, nowMs) && readStanding(peer, group.ids).isUnproven;
   const hasWon = watch.clientMs !== null && peers.all.some(isIdleRival);
   return { isQuiet: mayLower && hasNoClients && !hasWon, hasLostClients: hasNoClients && watch.clientMs === null };
 }

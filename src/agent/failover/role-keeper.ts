@@ -2,13 +2,15 @@
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import { takeSnapshot } from '../decisions/agent-view.ts';
-import { decideStepDown, type StepDownDecision } from '../decisions/automatic-step-down.ts';
-import { type Deferral, decideHolds, isReady } from '../decisions/holds.ts';
-import { type LocalInstance, listLocalGroups, listLocalInstances } from '../decisions/local-instances.ts';
+import { decideHolds, isReady } from '../decisions/holds.ts';
+import { listLocalGroups } from '../decisions/local-instances.ts';
 import { decideReclaims, type ReclaimDecision } from '../decisions/reclaims.ts';
 import { decideGuard, type GuardDecision } from '../decisions/refusal-guard.ts';
-import { decideRestraints, type RestraintDecision } from '../decisions/restraints.ts';
+import { SHORT_REST_MS } from '../decisions/rest.ts';
 import { decideRivals, type RivalDecision } from '../decisions/rivals.ts';
+import { decideRoles, type Role, type RoleDecision } from '../decisions/roles.ts';
+import type { ClientTraffic } from '../kernel/client-traffic.ts';
+import type { Restraints } from '../vrrp/protocol/instance-state.ts';
 import { formatStandings, GOOD_STANDING, type Standing } from '../wire/standings.ts';
 import { RefusalRules, type RefusalRulesOptions } from './refusal-rules.ts';
 import type { HoldManager } from './takeover-hold-manager.ts';
@@ -17,6 +19,7 @@ import type { VrrpClient } from './vrrp-client.ts';
 export interface RoleKeeperOptions extends RefusalRulesOptions {
   readonly holdManager: Pick<HoldManager, 'requests' | 'states'>;
   readonly vrrpClient: Pick<VrrpClient, 'send' | 'publish'>;
+  readonly clientTraffic: Pick<ClientTraffic, 'hasConnections'>;
   /** Called when a MASTER takes its clients back from a peer that was MASTER too. */
   readonly onReclaim: (instance: string) => void;
   /** Called when {@link RoleKeeper.degradedVips} or {@link RoleKeeper.standings} have changed. */
@@ -27,60 +30,57 @@ export class RoleKeeper {
   readonly #options: RoleKeeperOptions;
   readonly #refusalRules: RefusalRules;
   #isReady = false;
-  #restraints: RestraintDecision | undefined;
-  #stepDown: StepDownDecision | undefined;
+  #decision: RoleDecision | undefined;
   #guard: GuardDecision | undefined;
   #reclaims: ReclaimDecision | undefined;
   #rivals: RivalDecision | undefined;
   #told = '';
+  /** The holds for a peer that certainly ranks higher, by the ID of the group. */
+  #deferrals = new Map<string, HoldState & { readonly instance: string }>();
 
   constructor(options: RoleKeeperOptions) {
     this.#options = options;
     this.#refusalRules = new RefusalRules(options);
   }
 
+  get roles(): Role[] {
+    return [...(this.#decision?.roles.values() ?? [])];
+  }
+
   get degradedVips(): readonly string[] {
-    return this.#stepDown?.degradedVips ?? listLocalInstances(this.#options.view.stored).map(({ id }) => id);
+    const groups = listLocalGroups(this.#options.view.stored);
+    const degraded = groups.filter(({ id }) => this.#decision?.roles.get(id)?.isDegraded ?? true);
+    return degraded.flatMap(({ members }) => members.map(({ id }) => id));
   }
 
   get standings(): Standing[] {
-    const { stored, vrrp } = this.#options.view;
-    const masters = new Set(vrrp.instances.flatMap(({ name, state }) => (state === 'MASTER' ? name : [])));
-    return listLocalGroups(stored).flatMap(({ id, members }) => {
-      const standing = this.#stepDown?.ratings.get(id)?.standing ?? { ...GOOD_STANDING, isUnready: true };
-      return members.map(({ id: vip, name }) => {
-        const isUnproven = masters.has(name) && (vrrp.doubts.get(name)?.isQuiet || vrrp.unproven.has(name));
-        return { ...standing, vip, isUnproven };
-      });
+    return listLocalGroups(this.#options.view.stored).flatMap(({ id, members }) => {
+      const standing = this.#decision?.roles.get(id)?.standing ?? { ...GOOD_STANDING, isUnready: true };
+      return members.map(({ id: vip }) => ({ ...standing, vip }));
     });
-  }
-
-  get deferrals(): readonly Deferral[] {
-    return this.#stepDown?.deferrals.filter(({ isCertain }) => isCertain) ?? [];
   }
 
   get holds(): HoldState[] {
     const { outdated } = this.#options.view.peers;
-    const automatic = [...(outdated === null ? [] : [{ instance: null, ...outdated }]), ...this.deferrals];
-    const own = automatic.map(({ instance, reason, since }) => ({
-      instance,
-      reason,
-      since,
-      owner: AGENT_HOLD_OWNER,
-      until: null,
-    }));
-    return [...this.#options.holdManager.states, ...own];
+    const own = outdated === null ? [] : [{ instance: null, ...outdated, owner: AGENT_HOLD_OWNER, until: null }];
+    return [...this.#options.holdManager.states, ...own, ...this.#deferrals.values()];
   }
 
   get alarms(): string[] {
+    const { nowMs } = this.#options.view;
     // Different configurations have their own alarm.
     const unheard = [...(this.#rivals?.rivals ?? [])].filter(
       ([, { hold, isUnheard, hasSameConfig }]) => hold && isUnheard && hasSameConfig,
     );
     return [
       ...this.#refusalRules.alarms,
-      ...this.deferrals.map(
-        ({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`,
+      ...this.#deferrals
+        .values()
+        .map(({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`),
+      ...this.roles.flatMap(({ instance, action, stranded }) =>
+        action === 'stay' && stranded?.isCertain && nowMs - stranded.sinceMs > SHORT_REST_MS
+          ? `${instance} stays MASTER although ${stranded.cause}, because the fault follows the role; look for an overload, or move the role with \`lvsctl failover\``
+          : [],
       ),
       ...unheard.map(
         ([instance, { peer }]) =>
@@ -92,50 +92,76 @@ export class RoleKeeper {
   updateHolds(): void {
     const { view, holdManager, vrrpClient } = this.#options;
     const snapshot = takeSnapshot(view);
-    let standings: ReadonlyMap<string, Standing> | undefined;
-    const getStanding = ({ id }: LocalInstance): Standing => {
-      standings ??= new Map(this.standings.map((own) => [own.vip, own]));
-      return standings.get(id) ?? GOOD_STANDING;
-    };
-    this.#rivals = decideRivals(snapshot, getStanding, this.#rivals);
-    const rivals = [...this.#rivals.rivals.values()].flatMap(({ hold }) => hold ?? []);
+    const standings = new Map(this.standings.map((own) => [own.vip, own]));
+    this.#rivals = decideRivals(snapshot, ({ id }) => standings.get(id) ?? GOOD_STANDING, this.#rivals);
     const holds = decideHolds(snapshot, {
       ...holdManager.requests,
-      deferrals: this.#stepDown?.deferrals ?? [],
-      rivals,
-      restraints: this.#restraints?.restraints ?? {},
+      deferrals: this.roles.flatMap(({ instance, shortfall }) =>
+        shortfall ? { instance, reason: shortfall.remedy } : [],
+      ),
+      rivals: [...this.#rivals.rivals.values()].flatMap(({ hold }) => hold ?? []),
+      restraints: this.#restraints,
     });
     vrrpClient.publish({ type: 'holds', holds });
     for (const message of this.#rivals.messages) vrrpClient.send(message);
   }
 
-  updateRestraints(): void {
-    const view = takeSnapshot(this.#options.view);
-    this.#restraints = decideRestraints(
-      view,
-      this.#stepDown?.ratings ?? new Map(),
-      this.#restraints,
-      this.#rivals?.ignored,
-    );
-    // The VRRP process keeps those of the previous supervisor until this one knows the roles.
-    if (view.vrrp.reported !== null)
-      this.#options.vrrpClient.publish({ type: 'restraints', restraints: this.#restraints.restraints });
-  }
-
-  updateStepDown(): void {
-    const { view, journal, holdManager, vrrpClient, onChange } = this.#options;
-    if (view.stored === null) return;
+  updateRoles(): void {
+    const { view, holdManager, vrrpClient, clientTraffic, onChange } = this.#options;
     const { requested, joining } = holdManager.requests;
     const held = new Set(
       [...requested.filter(({ whileServed }) => !whileServed), ...joining].map(({ instance }) => instance),
     );
-    this.#stepDown = decideStepDown(takeSnapshot(view), (name) => held.has(null) || held.has(name), this.#stepDown);
-    for (const message of this.#stepDown.messages) vrrpClient.send(message);
-    for (const event of this.#stepDown.events) journal.log(...event);
+    const facts = {
+      isHeld: (name: string) => held.has(null) || held.has(name),
+      isIgnored: (name: string) => this.#rivals?.ignored.has(name) === true,
+      hasConnections: clientTraffic.hasConnections,
+    };
+    this.#decision = decideRoles(takeSnapshot(view), facts, this.#decision);
+    // The VRRP process keeps those of the previous supervisor until this one knows the roles.
+    if (view.vrrp.reported !== null) vrrpClient.publish({ type: 'restraints', restraints: this.#restraints });
+    this.#recordDeferrals();
+    for (const { action, instance, shortfall, rest } of this.roles) {
+      if (action !== 'yield' || !rest.isNew) continue;
+      const cause = `automatic failover: ${shortfall?.cause}`;
+      vrrpClient.send({ type: 'yield', instance, cause });
+      this.#options.journal.log('warning', 'vrrp.auto_failover_started', `${instance}: starting an ${cause}`, {
+        instance,
+      });
+    }
     const told = [this.degradedVips, formatStandings(this.standings)].join(' ');
     if (told === this.#told) return;
     this.#told = told;
     onChange();
+  }
+
+  get #restraints(): Restraints {
+    const restrained = this.roles.filter(({ restraint }) => Object.keys(restraint).length > 0);
+    return Object.fromEntries(
+      restrained.flatMap(({ group, restraint }) => group.members.map(({ name }) => [name, restraint])),
+    );
+  }
+
+  #recordDeferrals(): void {
+    const [{ journal, view }, ended] = [this.#options, this.#deferrals];
+    this.#deferrals = new Map();
+    for (const { group, instance, shortfall } of this.roles) {
+      if (!shortfall?.isCertain) continue;
+      const since = ended.get(group.id)?.since ?? view.wallMs;
+      this.#deferrals.set(group.id, {
+        instance,
+        reason: shortfall.remedy,
+        since,
+        owner: AGENT_HOLD_OWNER,
+        until: null,
+      });
+      const message = `${instance}: leaving the MASTER role to ${shortfall.peer}: ${shortfall.cause}`;
+      if (!ended.delete(group.id)) journal.log('warning', 'vrrp.deferral_started', message, { instance });
+    }
+    for (const { instance } of ended.values())
+      journal.log('notice', 'vrrp.deferral_ended', `${instance}: this director no longer avoids the MASTER role`, {
+        instance,
+      });
   }
 
   updateGuard(): void {
@@ -149,6 +175,7 @@ export class RoleKeeper {
       this.#options.vrrpClient.send({ type: 'reclaim', instance });
       this.#options.onReclaim(instance);
     }
+    for (const instance of this.#reclaims.repeating) this.#options.vrrpClient.send({ type: 'announce', instance });
   }
 
   /** Call this only after a reconciliation, when the table has the latest check results. */

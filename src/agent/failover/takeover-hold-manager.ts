@@ -2,6 +2,7 @@
 
 import { findRenamedInstances } from '../../model/config/renamed-instances.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';
+import type { EventCode } from '../../model/status/event-code.ts';
 import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
@@ -9,9 +10,9 @@ import { type HoldRequests, PEER_MASTER_HOLD_MS } from '../decisions/holds.ts';
 import { listLocalInstances } from '../decisions/local-instances.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { StateFile } from '../runtime/state-file.ts';
 import { JoinHolds } from './join-holds.ts';
-import type { HoldRecord } from './takeover-hold-schema.ts';
-import { HoldStore } from './takeover-hold-store.ts';
+import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 
 export interface HoldManagerOptions extends Runtime {
   readonly view: AgentView;
@@ -22,27 +23,41 @@ export interface HoldManagerOptions extends Runtime {
 
 export class HoldManager {
   readonly #options: HoldManagerOptions;
-  readonly #store: HoldStore;
+  readonly #file: StateFile<readonly HoldRecord[]>;
   readonly #joinHolds: JoinHolds;
   readonly #startedMs: number;
   /** Whether each hold with `whileServed` is from before the start of this agent. */
   #areInherited = true;
+  #holds: readonly HoldRecord[];
   #stored: StoredConfig | null = null;
 
   constructor(options: HoldManagerOptions) {
     const { clock, stateFolder } = options;
     this.#options = options;
     this.#startedMs = clock.now();
-    this.#store = new HoldStore({
-      ...options,
+    this.#file = new StateFile(options, {
       path: `${stateFolder}/holds.json`,
-      isExtended: (hold) => this.#isExtended(hold),
+      name: 'holds',
+      schema: holdsSchema,
+      entryDepth: 1,
+      consequence: 'saved holds are missing',
+      readFailedCode: 'vrrp.holds_read_failed',
     });
+    this.#holds = this.#file.read() ?? [];
     this.#joinHolds = new JoinHolds(options, stateFolder);
   }
 
   configure(stored: StoredConfig | null): void {
-    this.#store.rename(findRenamedInstances(this.#stored?.config, stored?.config));
+    const renames = findRenamedInstances(this.#stored?.config, stored?.config);
+    if (this.#holds.some(({ instance }) => renames.has(instance ?? '')))
+      this.#save(
+        this.#holds.flatMap((held) => {
+          const instance = renames.get(held.instance ?? '');
+          if (instance === undefined) return held;
+          // The owner may already have placed a hold under the new name.
+          return this.#holds.some((other) => isSame(other, { ...held, instance })) ? [] : { ...held, instance };
+        }),
+      );
     this.#stored = stored;
   }
 
@@ -65,7 +80,7 @@ export class HoldManager {
 
   /** Ends the holds that have expired, and those of the joining instances that have heard their MASTER. */
   expire(): void {
-    const hasExpired = this.#store.expire();
+    const hasExpired = this.#remove((held) => this.#isExpired(held), 'vrrp.hold_expired', 'has expired') > 0;
     if (this.#joinHolds.update(this.#options.view.vrrp.instances) > 0 || hasExpired) this.#options.onChange();
   }
 
@@ -74,10 +89,10 @@ export class HoldManager {
   }
 
   get states(): HoldState[] {
-    const requested = this.#getActiveHolds().map(({ whileServed, until, ...hold }) => ({
+    const wallMs = this.#options.clock.wall();
+    const requested = this.#getActiveHolds().map((hold) => ({
       ...hold,
-      ...(whileServed === undefined ? {} : { whileServed: [...whileServed] }),
-      until: until <= this.#options.clock.wall() ? null : until,
+      until: hold.until <= wallMs ? null : hold.until,
     }));
     return [...requested, ...this.#joinHolds.states];
   }
@@ -88,7 +103,7 @@ export class HoldManager {
    * @throws HttpError if the instance is unknown; Error if the hold cannot be saved
    */
   hold(hold: HoldRecord, allowsUnknown = false): void {
-    const { instance } = hold;
+    const { instance, owner, reason, until } = hold;
     if (
       !allowsUnknown &&
       instance !== null &&
@@ -96,7 +111,14 @@ export class HoldManager {
     ) {
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
     }
-    this.#store.add(hold);
+    this.#save([...this.#holds.filter((held) => !isSame(held, hold)), hold]);
+    const subject = instance === null ? 'all instances are' : `${instance} is`;
+    const origin = reason === null ? owner : `${owner}: ${reason}`;
+    this.#log(
+      'vrrp.hold_placed',
+      instance,
+      `${subject} held as BACKUP until ${new Date(until).toISOString()} (${origin})`,
+    );
     this.#areInherited &&= hold.whileServed === undefined;
     this.#options.onChange();
   }
@@ -107,7 +129,9 @@ export class HoldManager {
    * @throws if the holds cannot be saved
    */
   release(instance: string | null, owner: string | null): number {
-    const released = this.#store.release(instance, owner).length;
+    const matches = (held: HoldRecord) =>
+      (instance ?? held.instance) === held.instance && (owner ?? held.owner) === held.owner;
+    const released = this.#remove(matches, 'vrrp.hold_released', 'was released');
     const endsJoins = owner === null || owner === JOIN_HOLD_OWNER;
     const joins = this.#joinHolds.release((name) => endsJoins && (instance ?? name) === name, 'its hold was released');
     this.#options.onChange();
@@ -118,9 +142,11 @@ export class HoldManager {
     const { getMasterStatus, all } = this.#options.view.peers;
     // A MASTER that has died before this agent started never reports. A rejected message shows that it is alive.
     const hasWaited = !this.#isStarting && all.length > 0 && all.every(({ lastRejection }) => lastRejection === null);
-    return this.#store.all.filter(({ whileServed }) => {
-      const status = whileServed && getMasterStatus(whileServed);
-      return status !== 'not served' && !(status === 'unknown' && hasWaited && this.#areInherited);
+    return this.#holds.filter((held) => {
+      const status = held.whileServed && getMasterStatus(held.whileServed);
+      return (
+        !this.#isExpired(held) && status !== 'not served' && !(status === 'unknown' && hasWaited && this.#areInherited)
+      );
     });
   }
 
@@ -128,13 +154,30 @@ export class HoldManager {
     return this.#options.clock.now() - this.#startedMs < PEER_MASTER_HOLD_MS;
   }
 
-  /**
-   * Whether an expired hold still keeps this director from becoming MASTER. This is the case while another director is
-   * MASTER for the VIPs in the hold's `whileServed` list. Just after start-up no director has reported yet, so another
-   * director is assumed to be MASTER.
-   */
-  #isExtended({ whileServed }: HoldRecord): boolean {
+  /** A hold with `whileServed` lasts while a peer is MASTER, which is assumed until the peers have had time to report. */
+  #isExpired({ until, whileServed }: HoldRecord): boolean {
     const status = whileServed && this.#options.view.peers.getMasterStatus(whileServed);
-    return status === 'served' || (status === 'unknown' && this.#isStarting);
+    return until <= this.#options.clock.wall() && status !== 'served' && !(status === 'unknown' && this.#isStarting);
   }
+
+  #remove(matches: (held: HoldRecord) => boolean, code: EventCode, outcome: string): number {
+    const removed = this.#holds.filter(matches);
+    if (removed.length > 0) this.#save(this.#holds.filter((held) => !removed.includes(held)));
+    for (const { instance, owner } of removed)
+      this.#log(code, instance, `the hold on ${instance ?? 'all instances'} placed by ${owner} ${outcome}`);
+    return removed.length;
+  }
+
+  #log(code: EventCode, instance: string | null, message: string): void {
+    this.#options.journal.log('notice', code, message, instance === null ? {} : { instance });
+  }
+
+  #save(holds: readonly HoldRecord[]): void {
+    this.#file.write(holds);
+    this.#holds = holds;
+  }
+}
+
+function isSame(one: HoldRecord, other: HoldRecord): boolean {
+  return one.instance === other.instance && one.owner === other.owner;
 }

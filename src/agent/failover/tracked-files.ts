@@ -74,8 +74,7 @@ export class TrackedFiles {
 
   #remove(watched: WatchedFile): void {
     this.#watched.delete(watched.path);
-    watched.watcher?.close();
-    watched.watcher = undefined;
+    this.#unwatchFolder(watched);
   }
 
   #schedulePoll(): void {
@@ -88,10 +87,7 @@ export class TrackedFiles {
     });
   }
 
-  /**
-   * Checks whether the tracked file exists. Only one check per file runs at a time, so that checks do not accumulate on
-   * a file system that hangs.
-   */
+  /** Only one check of a file runs at a time, so that checks do not accumulate on a file system that hangs. */
   async #check(watched: WatchedFile): Promise<void> {
     watched.isStale = true;
     if (watched.isChecking) return;
@@ -107,17 +103,13 @@ export class TrackedFiles {
     watched.isChecking = false;
   }
 
-  /**
-   * Watches the parent folder of the tracked file, if that folder exists. If the folder was replaced, watches the new
-   * folder instead.
-   */
+  /** Watches the parent folder if it exists, and the new one if it was replaced. */
   async #watchFolder(watched: WatchedFile): Promise<void> {
     const path = dirname(watched.path);
     const found = await this.#options.fs.promises.stat(path).catch(() => undefined);
     const folder = found === undefined ? undefined : `${found.dev}:${found.ino}:${found.birthtimeMs}`;
     if (folder === watched.folder || this.#watched.get(watched.path) !== watched) return;
-    watched.watcher?.close();
-    watched.watcher = undefined;
+    this.#unwatchFolder(watched);
     watched.folder = folder;
     if (folder === undefined) return;
     try {

@@ -93,12 +93,6 @@ export class Trackers {
     ];
   }
 
-  listAllAnnounced(stored: StoredConfig | null): TrackerState[] {
-    return stored === null
-      ? []
-      : listAnnouncementsOf(stored.config, stored.self).flatMap((own) => this.listAnnounced(own));
-  }
-
   /**
    * Completes a report of the VRRP process. That process keeps the last state of a script until the next result, so that
    * no role moves. The state may be that of another command, so it is not reported as a success of this one.
@@ -116,7 +110,7 @@ export class Trackers {
     const reports = vrrp.instances.flatMap(({ name, trackers = [] }) => (alerting.has(name) ? trackers : []));
     return [
       ...reports.flatMap((own) => (own.onFail ? { ...own, error: this.#getProblem(own.kind, own.name) } : [])),
-      ...this.listAllAnnounced(stored),
+      ...listAnnouncementsOf(stored.config, stored.self).flatMap((own) => this.listAnnounced(own)),
     ];
   }
 

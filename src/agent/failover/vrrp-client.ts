@@ -20,16 +20,8 @@ const RECONNECT_DELAY_MS = 500;
 const LIVENESS_TIMEOUT_MS = 3_000;
 /** The interval of a timer whose lateness shows how long the supervisor itself was too busy to read messages. */
 const PULSE_MS = 1_000;
-/**
- * How long to wait for the reply to a new configuration. The VRRP process normally replies within one iteration of its
- * event loop.
- */
-const CONFIGURE_TIMEOUT_MS = 3_000;
-/**
- * How long to wait for the VRRP process to confirm that it has started or stopped recording its events to a file.
- * Stopping includes flushing the file to disk.
- */
-const RECORD_TIMEOUT_MS = 3_000;
+/** The VRRP process normally replies within one iteration of its event loop, or after it has flushed a recording. */
+const REPLY_TIMEOUT_MS = 3_000;
 
 export interface VrrpClientOptions {
   /** Starts a connection to the VRRP process. The stream emits `connect` when it is open. */
@@ -67,10 +59,8 @@ export class VrrpClient {
   #nextPulseMs = Number.POSITIVE_INFINITY;
   #cancelPulse: () => void = () => {};
   #isStopped = false;
-  /** Resolves the call that is waiting for a `configured` reply. */
-  #resolveConfigure: ((error: string | null) => void) | undefined;
-  /** Resolves the call that is waiting for a `recording` reply. */
-  #resolveRecord: ((recording: Recording | null) => void) | undefined;
+  /** Resolves the call that waits for a reply, by the type of that reply. */
+  readonly #waiting = new Map<FromVrrp['type'], (reply: FromVrrp | null) => void>();
 
   constructor(options: VrrpClientOptions) {
     this.#options = options;
@@ -135,18 +125,8 @@ export class VrrpClient {
    * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process is
    * not connected or does not reply, because the process reads config.json when it starts.
    */
-  configure(): Promise<string | null> {
-    this.#resolveConfigure?.(null);
-    if (!this.send({ type: 'config', config: {} })) return Promise.resolve(null);
-    const { clock } = this.#options;
-    return new Promise((resolve) => {
-      const cancel = clock.setTimer(clock.now() + CONFIGURE_TIMEOUT_MS, () => this.#resolveConfigure?.(null));
-      this.#resolveConfigure = (error) => {
-        this.#resolveConfigure = undefined;
-        cancel();
-        resolve(error);
-      };
-    });
+  async configure(): Promise<string | null> {
+    return (await this.#ask({ type: 'config', config: {} }, 'configured'))?.error ?? null;
   }
 
   /**
@@ -154,16 +134,20 @@ export class VrrpClient {
    * @returns null if there is no reply, for example from an older release
    */
   record(on: boolean): Promise<Recording | null> {
-    this.#resolveRecord?.(null);
-    if (!this.send({ type: 'record', on })) return Promise.resolve(null);
+    return this.#ask({ type: 'record', on }, 'recording');
+  }
+
+  #ask<Type extends FromVrrp['type']>(message: ToVrrp, type: Type): Promise<Extract<FromVrrp, { type: Type }> | null> {
+    this.#waiting.get(type)?.(null);
+    if (!this.send(message)) return Promise.resolve(null);
     const { clock } = this.#options;
     return new Promise((resolve) => {
-      const cancel = clock.setTimer(clock.now() + RECORD_TIMEOUT_MS, () => this.#resolveRecord?.(null));
-      this.#resolveRecord = (recording) => {
-        this.#resolveRecord = undefined;
+      const cancel = clock.setTimer(clock.now() + REPLY_TIMEOUT_MS, () => this.#waiting.get(type)?.(null));
+      this.#waiting.set(type, (reply) => {
+        this.#waiting.delete(type);
         cancel();
-        resolve(recording);
-      };
+        resolve(reply as Extract<FromVrrp, { type: Type }> | null);
+      });
     });
   }
 
@@ -201,8 +185,7 @@ export class VrrpClient {
 
   #onClose(): void {
     this.#isConnected = false;
-    this.#resolveConfigure?.(null);
-    this.#resolveRecord?.(null);
+    for (const resolve of this.#waiting.values()) resolve(null);
     if (this.#isStopped) return;
     this.#reportLiveness();
     const { clock } = this.#options;
@@ -216,11 +199,8 @@ export class VrrpClient {
     if (message.type === 'report') this.#handleReport(message);
     if (message.type === 'changes' && this.#report !== undefined)
       this.#handleReport(applyChanges(this.#report, message));
-    if (message.type === 'configured') {
-      this.#configError = message.error;
-      this.#resolveConfigure?.(message.error);
-    }
-    if (message.type === 'recording') this.#resolveRecord?.(message);
+    if (message.type === 'configured') this.#configError = message.error;
+    this.#waiting.get(message.type)?.(message);
     if (message.type === 'transition') this.#options.onTransition(message);
     if (message.type === 'relay') this.#options.onRelay(message);
     if (message.type === 'hand-over') this.#options.onHandOver(message);

@@ -9,8 +9,12 @@ export const AF_PACKET = 17;
 export const SOCK_STREAM = 1;
 export const SOCK_DGRAM = 2;
 export const SOCK_RAW = 3;
-/** The EtherType of ARP, from uapi/linux/if_ether.h. */
+/** EtherTypes, from uapi/linux/if_ether.h. */
+export const ETH_P_IP = 0x0800;
 export const ETH_P_ARP = 0x0806;
+export const ETH_P_IPV6 = 0x86dd;
+/** The type of a frame for this host's MAC address, from uapi/linux/if_packet.h. */
+export const PACKET_HOST = 0;
 
 export const SOL_SOCKET = 1;
 export const SO_REUSEADDR = 2;

@@ -23,12 +23,15 @@ import { Spool } from './alerts/spool.ts';
 import { listVrrpSubjects, type VrrpSubject } from './instances-and-sync-groups.ts';
 import { LastNotifiedStore } from './last-notified-store.ts';
 import { detectReboot } from './reboot-marker.ts';
-import { RoleCommands } from './scripts/role-commands.ts';
+import { RoleCommands, type RoleCommandsOptions } from './scripts/role-commands.ts';
 import { ServiceNotifier } from './scripts/service-notifier.ts';
 import { type StateChange, StateChangeTracker, type Transition } from './state-changes.ts';
 import { UnknownRouterEvents } from './unknown-router-events.ts';
 
-export interface NotificationDispatcherOptions extends Runtime, Pick<AlerterOptions, 'createChannels'> {
+export interface NotificationDispatcherOptions
+  extends Runtime,
+    Pick<AlerterOptions, 'createChannels'>,
+    Pick<RoleCommandsOptions, 'isRoleKnown'> {
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
   readonly policies: Pick<ServicePolicies, 'listWithStandbys'>;
@@ -63,13 +66,13 @@ export class NotificationDispatcher {
   #reclaiming: readonly VrrpSubject[] = [];
 
   constructor(options: NotificationDispatcherOptions) {
-    const { clock, journal, runProgram, stateFolder } = options;
+    const { clock, journal, runProgram, stateFolder, isRoleKnown } = options;
     this.#options = options;
     const openStore = (file: string): LastNotifiedStore => new LastNotifiedStore(options, join(stateFolder, file));
     const lastNotified = openStore('notified.json');
     // A reboot undoes what the commands did. After a crash, the stored states do not show that the director has stopped.
     detectReboot(options, () => lastNotified.markAllStopped());
-    this.commands = new RoleCommands({ clock, journal, run: runProgram, lastNotified });
+    this.commands = new RoleCommands({ clock, journal, run: runProgram, lastNotified, isRoleKnown });
     const spool = new Spool({ ...options, folder: join(stateFolder, 'alerts') });
     this.services = new ServiceNotifier(options);
     this.#alerter = new Alerter({

@@ -194,6 +194,18 @@ export const agentState = z.object({
       hears: z.boolean(),
     })
     .optional(),
+  /** What this director does about its VIPs, and why. Absent before release 0.31.0. */
+  decisions: z
+    .array(
+      z.object({
+        /** The VRRP instances or announcements that have this decision. */
+        names: z.array(z.string()),
+        action: openEnum(['claim', 'stay', 'yield', 'abstain']),
+        /** Continues a sentence that begins with the director's name. */
+        reason: z.string(),
+      }),
+    )
+    .optional(),
   /** The last resync from each peer. Absent without connection sync, and before release 0.14.0. */
   resync: z.array(resyncState).optional(),
   checks: z.array(checkState),

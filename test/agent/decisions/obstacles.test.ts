@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { decideStepDown } from '../../../src/agent/decisions/automatic-step-down.ts';
 import { isReady } from '../../../src/agent/decisions/holds.ts';
 import { getInstanceGroup, listObstacles } from '../../../src/agent/decisions/obstacles.ts';
+import { decideRoles } from '../../../src/agent/decisions/roles.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
-import { createView, NO_QUORUM, POOR, WELL } from '../view-fixture.ts';
+import { createView, FREE, NO_QUORUM, POOR, WELL } from '../view-fixture.ts';
 
 const stored = storedConfig(`
 cluster: test
@@ -37,7 +37,8 @@ describe('the services of an instance', () => {
     ['lists both instances if a shared service is unhealthy', ['web'], ['10.77.1.100', '10.77.1.102']],
   ])('%s', (_what, well, expected) => {
     const checks = { getRating: (service) => (well.includes(service) ? WELL : POOR) };
-    expect(decideStepDown(createView({ stored, checks }), () => false).degradedVips).toEqual(expected);
+    const { roles } = decideRoles(createView({ stored, checks }), FREE);
+    expect([...roles].flatMap(([vip, { isDegraded }]) => (isDegraded ? vip : []))).toEqual(expected);
   });
 });
 

@@ -1,12 +1,12 @@
 /** Tests the rules beside a release before 0.19.0, whose messages have no standings. The simulation has none. */
 import { expect, it } from 'vitest';
-import { decideStepDown } from '../../../src/agent/decisions/automatic-step-down.ts';
 import { decideRivals } from '../../../src/agent/decisions/rivals.ts';
+import { decideRoles } from '../../../src/agent/decisions/roles.ts';
 import { IsolationTracker } from '../../../src/agent/failover/isolation-tracker.ts';
 import { GOOD_STANDING } from '../../../src/agent/wire/standings.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
-import { createView, NO_QUORUM } from '../view-fixture.ts';
+import { createView, FREE, NO_QUORUM } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 const stored = storedConfig(webTopology({ ports: [1, 2] }));
@@ -22,11 +22,11 @@ function listViews(message, { checks, own = stored } = {}) {
   });
 }
 
-function sendsMessage(views, decide) {
+function sendsMessage(views, decide, acts = ({ messages }) => messages.length > 0) {
   let decision: object | undefined;
   return views.some((view) => {
     decision = decide(view, decision);
-    return decision.messages.length > 0;
+    return acts(decision);
   });
 }
 
@@ -39,7 +39,8 @@ it.each([
   [false, { atMs: -3_000 }],
 ])('hands over (%s) to a peer that sends %j', (expected, message) => {
   const views = listViews(message, { checks: { getRating: () => NO_QUORUM } });
-  expect(sendsMessage(views, (view, before) => decideStepDown(view, () => false, before))).toBe(expected);
+  const yields = ({ roles }) => roles.get(VIP).action === 'yield';
+  expect(sendsMessage(views, (view, before) => decideRoles(view, FREE, before), yields)).toBe(expected);
 });
 
 it.each([
@@ -58,7 +59,7 @@ it.each([
 ])('lowers the priority of a MASTER without clients (%s) beside %s', (expected, _peer, message, instance) => {
   const own = storedConfig(webTopology({ ports: [1], instance }));
   const isolation = new IsolationTracker();
-  isolation.configure(own);
-  for (const view of listViews({ ...message, atMs: 0 }, { own })) isolation.update(view, { hasNeighbours: () => true });
+  const links = { hasNeighbours: () => true, clientTraffic: { retain() {} } };
+  for (const view of listViews({ ...message, atMs: 0 }, { own })) isolation.update(view, links);
   expect(isolation.doubts.get('public')?.isQuiet ?? false).toBe(expected);
 });

@@ -1,12 +1,11 @@
 /** Tests when the supervisor restrains a VRRP instance. */
 
 import { describe, expect, it } from 'vitest';
-import { decideStepDown } from '../../../src/agent/decisions/automatic-step-down.ts';
-import { decideRestraints } from '../../../src/agent/decisions/restraints.ts';
+import { decideRoles } from '../../../src/agent/decisions/roles.ts';
 import { IsolationTracker } from '../../../src/agent/failover/isolation-tracker.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
-import { createLiveView } from '../view-fixture.ts';
+import { createLiveView, FREE } from '../view-fixture.ts';
 
 const VIP = '10.77.1.100';
 
@@ -14,7 +13,6 @@ function createDirector({ instance = '', self = 'lb1', change = (text) => text, 
   const world = { nowMs: 0, report: {}, peerMasters: null, packets: 0, hasNeighbours: false, ...initial };
   const stored = storedConfig(change(webTopology({ ports: [80], instance })), { self });
   const isolation = new IsolationTracker();
-  isolation.configure(stored);
   const view = createLiveView(() => ({
     nowMs: world.nowMs,
     stored,
@@ -29,14 +27,20 @@ function createDirector({ instance = '', self = 'lb1', change = (text) => text, 
     table: { entries: [{ service: { id: { kind: 'address', address: VIP } }, stats: { inPackets: world.packets } }] },
     resync: { isUnderWay: world.isResyncing },
   }));
-  let decision = decideRestraints(view, new Map());
+  let decision = decideRoles(view, FREE);
+  const counted = {};
+  const sample = (device) => {
+    const [before, now] = [counted[device], world.frames?.[device]];
+    counted[device] = now;
+    return now === undefined ? null : { sources: new Set(now > before ? ['10.77.1.9'] : []), destinations: new Set() };
+  };
   const update = () => {
     isolation.update(view, {
       hasNeighbours: () => world.hasNeighbours,
-      countReceivedFrames: (device) => world.frames?.[device] ?? null,
+      clientTraffic: { sample, retain() {} },
       findLocalInterfaces: () => new Map([[VIP, world.vipInterface ?? 'eth1']]),
     });
-    decision = decideRestraints(view, decideStepDown(view, () => false).ratings, decision);
+    decision = decideRoles(view, FREE, decision);
   };
   /** Changes the world, and returns the restraints after some seconds. */
   return (seconds, changes = {}) => {
@@ -46,8 +50,8 @@ function createDirector({ instance = '', self = 'lb1', change = (text) => text, 
       world.nowMs += 1_000;
       update();
     }
-    return Object.entries(decision.restraints).flatMap(([name, own]) =>
-      Object.keys(own).map((key) => `${name} ${key}`),
+    return [...decision.roles.values()].flatMap(({ group, restraint }) =>
+      group.members.flatMap(({ name }) => Object.keys(restraint).map((key) => `${name} ${key}`)),
     );
   };
 }

@@ -37,6 +37,7 @@ it('runs the command for an unchanged state again after a reboot, but not after 
       () => 0,
     );
     const dispatcher = new NotificationDispatcher({
+      isRoleKnown: () => true,
       ...createRuntime(),
       clock,
       random: () => 0,

@@ -8,7 +8,7 @@ import { ProbePaths } from '../../../src/agent/checks/via-vip-probe-routing.ts';
 import { ConfigStore } from '../../../src/agent/config/config-store.ts';
 import { HandOverManager } from '../../../src/agent/failover/hand-over-manager.ts';
 import { KeyRotator } from '../../../src/agent/failover/hmac-key-rotation.ts';
-import { HoldStore } from '../../../src/agent/failover/takeover-hold-store.ts';
+import { HoldManager } from '../../../src/agent/failover/takeover-hold-manager.ts';
 import { serializeOverrideSet } from '../../../src/agent/ipvs/table/weight-override-set.ts';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
@@ -21,6 +21,7 @@ import { openClockOffsetStore } from '../../../src/agent/vrrp/process/hmac-clock
 import { openFixtures } from '../../compatibility/released.ts';
 import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
 import { createRuntime } from '../runtime-fixture.ts';
+import { createView } from '../view-fixture.ts';
 
 const { readFixture } = openFixtures('0.1.0');
 const wall = () => 1_000_000;
@@ -42,8 +43,17 @@ function write(name: string, content: unknown) {
 }
 const codes = () => journal.since(0).map(({ code }) => code);
 const openOverrides = () => new OverrideStore(createRuntime({ folder, journal, wall }));
-const openHolds = () =>
-  new HoldStore(createRuntime({ path: join(folder, 'holds.json'), journal, wall, isExtended: () => false }));
+function openHolds() {
+  const holds = new HoldManager(
+    createRuntime({ stateFolder: folder, journal, wall, view: createView(), onChange() {} }),
+  );
+  return {
+    add: (hold) => holds.hold(hold, true),
+    get all() {
+      return holds.requests.requested;
+    },
+  };
+}
 const drain = (realserver: string) => ({
   realserver,
   service: null,

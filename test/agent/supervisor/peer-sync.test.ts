@@ -99,9 +99,9 @@ describe('two agents', () => {
       for (const agent of [lb1, lb2]) await runUntil(() => agent.weights()).toBe('127.0.0.21:80=1 127.0.0.22:80=2');
       for (const realserver of [first, second]) realserver!.behaviour = 'fail';
       await runUntil(() => yields(lb1)).toBe(1);
-      await runUntil(() => lastHoldReasons(lb1)).toEqual(['the checks of service http to pass here as they do on lb2']);
+      await runUntil(() => lastHoldReasons(lb1)).toEqual(['the checks of service http to recover here']);
       expect((await lb1.state()).alarms.join()).toContain(
-        'public avoids the MASTER role on this director: waiting for the checks of service http to pass here as they do on lb2',
+        'public avoids the MASTER role on this director: waiting for the checks of service http to recover here',
       );
       expect([await lb1.weights(), yields(lb2), lastHoldReasons(lb2)]).toEqual([
         '127.0.0.21:80=1 127.0.0.22:80=2',

@@ -5,11 +5,11 @@
 
 import { parseArgs } from 'node:util';
 import { openAnnouncementNetwork } from '../../../src/agent/kernel/announcement-network.ts';
+import { openClientTraffic } from '../../../src/agent/kernel/client-traffic.ts';
 import { createMacResolver, createNeighbourCheck } from '../../../src/agent/kernel/neighbours.ts';
 import { systemDatagrams } from '../../../src/agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import { countReceivedFrames } from '../../../src/agent/kernel/received-frames.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { runAgent } from '../../../src/agent/main.ts';
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
@@ -39,7 +39,7 @@ await runAgent(
     closed: new FakeClosedConnections(),
     listConnections: async () => null,
     connectionTable: new FakeConnectionTable(),
-    countReceivedFrames,
+    clientTraffic: openClientTraffic(rawio),
     hasNeighbours: createNeighbourCheck(rawio),
     announcementNetwork: openAnnouncementNetwork(rawio),
     resolveMacs: createMacResolver(rawio),

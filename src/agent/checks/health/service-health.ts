@@ -9,7 +9,7 @@ import type { HealthStatus } from './check-state.ts';
 import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, updateFailOpen } from './fail-open.ts';
 import { type Quorum, updateQuorum } from './quorum.ts';
 import type { HealthyWeight } from './service-tracker.ts';
-import { type ServingStandbys, updateStandbys } from './standbys.ts';
+import { type Lead, type ServingStandbys, updateStandbys } from './standbys.ts';
 import { chooseSuspects, type Doubt } from './suspects.ts';
 
 export interface ServiceHealth {
@@ -78,6 +78,7 @@ export interface ServiceRules {
   readonly hasSorry: boolean;
   /** Absent if the service has no standbys. */
   readonly failBackAfterMs?: number | undefined;
+  readonly lead?: Lead | undefined;
   readonly allowsSuspects?: boolean;
 }
 
@@ -176,16 +177,20 @@ function standbysSuffice({ quorum }: ServiceRules, members: readonly ServiceMemb
 
 function takeTurns(
   before: ServiceHealth,
-  { quorum, failBackAfterMs }: ServiceRules,
+  { quorum, failBackAfterMs, failOpen, lead }: ServiceRules,
   members: readonly ServiceMember[],
   { isUp, isServing }: { readonly isUp: MemberTest; readonly isServing: MemberTest },
   nowMs: number,
 ): Pick<ServiceHealth, 'standbys' | 'waiting'> {
   if (failBackAfterMs === undefined) return { standbys: null, waiting: NO_REALSERVERS };
-  const isInterim = ({ name, isStandby }: ServiceMember): boolean => isStandby || before.servingSince.has(name);
+  // A director that joins a peer's wait has no connections on the normal realservers.
+  const isInterim = ({ name, isStandby }: ServiceMember): boolean =>
+    isStandby || (before.standbys !== null && before.servingSince.has(name));
   const inputs = {
     needed: quorum.weight,
     failBackAfterMs,
+    lead,
+    windowMs: failOpen.windowMs,
     normal: sumWeights(
       members.filter(({ isStandby }) => !isStandby),
       isServing,

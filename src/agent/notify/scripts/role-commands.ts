@@ -21,7 +21,12 @@ import {
 import { hasCommands, Notifier, type NotifierOptions } from './notifier.ts';
 import { buildConfirmCommand, buildNotifyCommands, type NotificationOrigin } from './notify-command.ts';
 
-type RoleCommandsOptions = Omit<NotifierOptions, 'onProgress'>;
+export interface RoleCommandsOptions extends Omit<NotifierOptions, 'onProgress'> {
+  /** False while the VRRP process does not report. A peer may then be MASTER, so nothing is repeated or confirmed. */
+  readonly isRoleKnown: () => boolean;
+}
+
+const ROLE_POLL_MS = 1_000;
 
 /** One subject in one role. */
 interface Watch extends MasterHistory {
@@ -164,15 +169,18 @@ export class RoleCommands {
   }
 
   #advance(watch: Watch): void {
-    const { clock } = this.#options;
+    const { clock, isRoleKnown } = this.#options;
     const { subject, to } = watch.change;
     if (to !== 'MASTER' || watch.next !== null || this.#notifier.getActivity(toSubjectKey(subject)).isBusy) return;
     const hasFailed = this.#listFailed(watch).length > 0;
     if (!hasFailed) watch.retries = 0;
     const step = planNextStep(subject.notify, watch, hasFailed, clock.now());
     if (step === undefined) return;
-    const cancel = clock.setTimer(clock.now() + step.delayMs, () => {
-      if (step.action === 'confirm') void this.#confirm(watch);
+    const cancel = clock.setTimer(clock.now() + (isRoleKnown() ? step.delayMs : ROLE_POLL_MS), () => {
+      if (!isRoleKnown()) {
+        watch.next = null;
+        this.#advance(watch);
+      } else if (step.action === 'confirm') void this.#confirm(watch);
       else this.#repeat(watch, this.#listFailed(watch), `retry ${++watch.retries} of ${subject.notify.retries}`);
     });
     watch.next = { action: step.action, cancel };
@@ -205,7 +213,7 @@ export class RoleCommands {
     Object.assign(watch, { next: null, hasAsked: true, confirmation: { answer, at: clock.wall(), problem } });
     if (isNew) this.#logAnswer(watch);
     if (answer === 'yes') this.#clearDoubts(watch);
-    if (answer === 'no') this.#repair(watch);
+    if (answer === 'no' && this.#options.isRoleKnown()) this.#repair(watch);
     this.#advance(watch);
   }
 

@@ -171,6 +171,7 @@ function toMessage(value: Record<string, unknown>): ToVrrp | undefined {
       return z.validate(yieldSchema, value) ? (value as unknown as ToVrrp) : undefined;
     case 'relay-ready':
     case 'end-lame-duck':
+    case 'announce':
     case 'reclaim':
       return typeof value['instance'] === 'string' ? { type: value['type'], instance: value['instance'] } : undefined;
     case 'record':

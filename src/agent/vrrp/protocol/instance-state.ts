@@ -197,6 +197,7 @@ export type InstanceEvent =
   | { readonly type: 'silence'; readonly cause: string }
   /** Another member of the sync group, or the supervisor, has noticed a second MASTER. */
   | { readonly type: 'reclaim' }
+  | { readonly type: 'announce' }
   /** Stops serving old connections after a hand-over, because none remain or the successor knows them all. */
   | { readonly type: 'end-lame-duck' }
   /** The supervisor has set up the forwarding of existing connections to the old MASTER (see {@link Relay}). */

@@ -101,6 +101,13 @@ export function onReclaimRequest(instance: Instance, _event: EventOf<'reclaim'>,
   return isNeeded ? announceReclaim(instance, nowMs) : noEffects(instance);
 }
 
+/** Announces the VIPs once more, unless the topology turns the repetitions after a takeover off. */
+export function onAnnounceRequest(instance: Instance): Step {
+  const { count, again } = instance.setup.garp;
+  const isWanted = count > 0 && again > 0 && instance.handingOver === null && !instance.lowersPriority;
+  return { instance, effects: isWanted ? [announce(instance, 1)] : [] };
+}
+
 function announceReclaim(instance: Instance, nowMs: number): Step {
   const { count, afterMs } = instance.setup.garp.lowerPriority;
   const next = { ...instance, reclaimAtMs: nowMs + afterMs };

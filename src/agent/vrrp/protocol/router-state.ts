@@ -101,7 +101,7 @@ type RouterInput =
   | { readonly type: 'yield'; readonly instance: string; readonly cause?: string }
   | { readonly type: 'relay-ready'; readonly instance: string }
   | { readonly type: 'end-lame-duck'; readonly instance: string }
-  | { readonly type: 'reclaim'; readonly instance: string }
+  | { readonly type: 'reclaim' | 'announce'; readonly instance: string }
   | { readonly type: 'concede'; readonly instance: string; readonly cause: string }
   | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
   | { readonly type: 'stop'; readonly release: boolean };

@@ -101,6 +101,7 @@ function handleEvent(draft: RouterDraft, event: RouterEvent): void {
       break;
     case 'relay-ready':
     case 'end-lame-duck':
+    case 'announce':
     case 'reclaim':
       draft.dispatch(event.instance, { type: event.type });
       break;

@@ -38,6 +38,7 @@ import { onRelayReady } from './hand-over-connection-forwarding.ts';
 import type { EventOf, Instance, InstanceEvent, InstanceStateName, Step } from './instance-state.ts';
 import {
   demoteMaster,
+  onAnnounceRequest,
   onMasterAdvertisement,
   onMasterTimer,
   onReclaimRequest,
@@ -69,6 +70,7 @@ const IGNORED_HAND_OVER_EVENTS: Handlers = {
   'hand-over': noEffects,
   silence: noEffects,
   reclaim: noEffects,
+  announce: noEffects,
   'go-on': noEffects,
   'relay-ready': noEffects,
   'end-lame-duck': noEffects,
@@ -125,6 +127,7 @@ const HANDLERS: Readonly<Record<InstanceStateName, Handlers>> = {
     'hand-over': onHandOverRequest,
     silence: onGroupTakenOver,
     reclaim: onReclaimRequest,
+    announce: onAnnounceRequest,
     'go-on': onHandOverCancelled,
     'addresses-removed': restoreRemovedAddresses,
     setup: reconfigureInstance,

@@ -62,6 +62,8 @@ export type ToVrrp =
   | { readonly type: 'end-lame-duck'; readonly instance: string }
   /** Tells a MASTER to announce its VIPs as after a second MASTER. Releases before 0.18.0 ignore it. */
   | { readonly type: 'reclaim'; readonly instance: string }
+  /** Tells a new MASTER to announce its VIPs once more. Releases before 0.31.0 ignore it. */
+  | { readonly type: 'announce'; readonly instance: string }
   /** Tells a MASTER to step down for another one that it cannot hear. Releases before 0.19.0 ignore it. */
   | { readonly type: 'concede'; readonly instance: string; readonly cause: string }
   /**

@@ -1,5 +1,6 @@
 /** Finds out whether the target of a failover would serve the clients worse than the current MASTER. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
+import { BEST_RANK, findLowerStep, type Rank } from '../../../model/rank.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { hasCode } from '../verify/state-finding.ts';
@@ -27,10 +28,12 @@ export function findTargetObjections(config: Config, move: Move, verification: V
           !hasCode(finding, 'state.peer_not_heard', 'state.tracker_down'),
       ),
     );
-    const rate = (director: string, own: readonly VerificationFinding[] = []): number =>
-      rateService(own, hasWeight(verification, director, service));
-    const difference = rate(move.to, onTarget) - rate(move.from, onMaster);
-    if (difference !== 0) return difference < 0 ? (onTarget ?? []) : [];
+    const [master, target] = [
+      rankService(verification, move.from, service, onMaster),
+      rankService(verification, move.to, service, onTarget),
+    ];
+    if (findLowerStep(master, target)) return [];
+    if (findLowerStep(target, master)) return onTarget ?? [];
     const isShared = (finding: VerificationFinding): boolean =>
       onMaster?.some((other) => isPath(other) && other.realserver === finding.realserver) ?? false;
     return (onTarget ?? []).filter((finding) => isPath(finding) && !isShared(finding));
@@ -40,7 +43,9 @@ export function findTargetObjections(config: Config, move: Move, verification: V
       (own) =>
         own.director === director && hasCode(own, 'state.tracker_down') && move.instances.includes(own.instance ?? ''),
     );
-  return [...new Set(objections), ...(listSick(move.from).length === 0 ? listSick(move.to) : [])];
+  const rankTrackers = (director: string): Rank => ({ ...BEST_RANK, failing: Math.min(1, listSick(director).length) });
+  const isSicker = findLowerStep(rankTrackers(move.to), rankTrackers(move.from));
+  return [...new Set(objections), ...(isSicker ? listSick(move.to) : [])];
 }
 
 export function listMovingServices({ instances, services }: Config, move: Pick<Move, 'instances'>): string[] {
@@ -52,13 +57,15 @@ export function listMovingServices({ instances, services }: Config, move: Pick<M
     .map(({ name }) => name);
 }
 
-/**
- * Rates how a director serves a service: 2 with healthy realservers, 0 if it refuses all clients, and 1 in between, for
- * example with `fail_open` or a sorry server.
- */
-function rateService(failures: readonly VerificationFinding[], forwards: boolean): number {
-  if (failures.every(isPath)) return 2;
-  return forwards ? 1 : 0;
+/** Ranks a director for one service. The paths are compared one by one, because only lvsctl can test them. */
+function rankService(
+  verification: Verification,
+  director: string,
+  service: string,
+  failures: readonly VerificationFinding[] = [],
+): Rank {
+  if (failures.every(isPath)) return BEST_RANK;
+  return { ...BEST_RANK, failing: 1, empty: Number(!hasWeight(verification, director, service)) };
 }
 
 function hasWeight({ views }: Verification, director: string, service: string): boolean {

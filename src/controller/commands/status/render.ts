@@ -16,6 +16,7 @@ import {
 } from '../../../model/status/ineffective-overrides.ts';
 import { formatPolicyNotes } from '../../../model/status/quorum-and-fallback-alarms.ts';
 import { formatResync } from '../../../model/status/resync.ts';
+import { listServingReasons } from '../../../model/status/serving-reasons.ts';
 import type { StatusDocument } from '../../../model/status/status-json-output.ts';
 import { buildVrrpRows, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
@@ -77,6 +78,7 @@ export function formatStatus(
   const owners = [buildVrrpRows, buildExternalVipRows, buildAnnouncementRows, buildSessionRows]
     .map((build) => build(views))
     .filter((rows) => rows.length > 1);
+  const reasons = listServingReasons(listReadStates(views)).map(sanitize);
   const [drains, failing] = [buildDrainRows(views), buildFailingCheckRows(views)];
   const ineffective = findIneffectiveOverrides(listReadStates(views)).map(formatIneffectiveOverride);
   const alarms = groupServiceLines(listAlarms(verification.findings, views));
@@ -99,6 +101,7 @@ export function formatStatus(
     );
   return [
     ...owners.map((rows) => formatTable(rows)),
+    ...(reasons.length > 0 ? [reasons.join('\n')] : []),
     ...tables,
     ...foreign,
     ...(drains.length > 1

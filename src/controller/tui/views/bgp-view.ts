@@ -1,8 +1,10 @@
 /** View 9 of `lvsctl top`: every announcement on every director, with its sessions, routes and share of the traffic. */
+
 import { getAnnouncedTraffic } from '../../../model/status/announced-traffic.ts';
 import { formatExported, formatVips } from '../../../model/status/announcements.ts';
 import type { SessionState } from '../../../model/status/bgp-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
+import { explainServing } from '../../../model/status/serving-reasons.ts';
 import {
   type AnnouncementRow,
   buildAnnouncementRows,
@@ -29,7 +31,11 @@ export const bgpView: TopView = {
   },
   annex: (context, key) => {
     const row = findRow(context, key);
-    return row ? [`Sessions of ${row.director.name}`, ...(listSessions(row) ?? []).map(describeSession)] : [];
+    if (row === undefined) return [];
+    const [why, sessions] = [explainRow(row), (listSessions(row) ?? []).map(describeSession)];
+    return why
+      ? [`Role and sessions of ${row.director.name}`, why, ...sessions]
+      : [`Sessions of ${row.director.name}`, ...sessions];
   },
   operationHints: [],
   drillDownView: null,
@@ -97,6 +103,10 @@ function describeSession({ peer, address, detail, bfd, exported }: SessionState)
   return `${peer} (${address}): ${detail}; BFD ${bfd}; exports ${formatVips(exported) || 'nothing'}`;
 }
 
+function explainRow({ name, director: { state } }: AnnouncementRow): string {
+  return (state && explainServing(state, name)) ?? '';
+}
+
 function describeRow(row: AnnouncementRow): [string, string][] {
   const { name, director, own, share, isStale } = row;
   const since = own === undefined || isStale ? '' : ` since ${formatDateTime(own.since)} UTC`;
@@ -105,6 +115,7 @@ function describeRow(row: AnnouncementRow): [string, string][] {
     ['Director', director.name],
     ['State', `${labelAnnouncement(row).word}${since}`],
     ['Cause', findCause(row)],
+    ['Why', explainRow(row)],
     ['VIPs', own?.vips.join(' ') ?? ''],
     ['Share of the packets', share],
     ...(listSessions(row) ?? []).map((session): [string, string] => ['Session', describeSession(session)]),

@@ -5,6 +5,7 @@
 
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
+import { explainServing } from '../../../model/status/serving-reasons.ts';
 import { describePriorityAdjustments } from '../../../model/status/vrrp-tracker-status.ts';
 import { hasAnnouncements } from '../data/announcement-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
@@ -40,7 +41,10 @@ export const vrrpView: TopView = {
   },
   annex: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
-    return row === undefined ? [] : [`Last transitions of ${row.name} (UTC)`, ...formatTransitions(context, row.name)];
+    if (row === undefined) return [];
+    const reasons = context.cluster.directors.flatMap(({ state }) => (state && explainServing(state, row.name)) ?? []);
+    const caption = `${reasons.length > 0 ? 'Roles and last' : 'Last'} transitions of ${row.name} (UTC)`;
+    return [caption, ...reasons, ...formatTransitions(context, row.name)];
   },
   drillDownView: 'events',
 };
@@ -156,6 +160,7 @@ function describeInstance({ name, director, instance }: Row): [string, string][]
       ['Director', `${director.name} does not report this instance`],
     ];
   const { lastAdvert, dropped, trackers } = instance;
+  const reason = director.state && explainServing(director.state, name);
   const droppedCounts = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
   return [
     ['Instance', `${name}, VRID ${instance.vrid}, VRRP version ${instance.version}, on ${instance.interface}`],
@@ -165,6 +170,7 @@ function describeInstance({ name, director, instance }: Row): [string, string][]
       `${instance.state} since ${formatDateTime(instance.since)} UTC, ${instance.transitions} transitions since start`,
     ],
     ['Cause', instance.cause],
+    ...(reason ? [['Why', reason] as [string, string]] : []),
     ['Priority', `${instance.priority}, configured ${instance.basePriority}`],
     ...trackers.map((tracker): [string, string] => [
       'Tracks',

@@ -43,7 +43,7 @@ const fields = record('gratuitous ARP settings', {
   again: defaulted(
     count(0),
     '5',
-    'How many gratuitous ARP packets a new MASTER sends in its second round, after the delay set in `again_after`. The value 0 disables that round.',
+    'How many gratuitous ARP packets a new MASTER sends in its second round, after the delay set in `again_after`. The value 0 disables that round, and the later repetitions of a MASTER that no client has reached.',
     'By default the second round of gratuitous ARP has as many packets as the first round.',
     '3',
   ).storedAs('again'),

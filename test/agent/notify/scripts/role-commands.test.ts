@@ -18,6 +18,7 @@ class Director {
   readonly alerts = [];
   trackers = [];
   hasAddress = false;
+  isRoleKnown = true;
   /** Replaces the result of a program. */
   results = {};
   dispatcher;
@@ -32,6 +33,7 @@ class Director {
       return { answer: 'ok', isComplete: true };
     };
     this.dispatcher = new NotificationDispatcher({
+      isRoleKnown: () => this.isRoleKnown,
       ...createRuntime({ clock: this.clock, fs: this.fs, journal: new Journal(() => {}, Date.now) }),
       runProgram: async ({ run: [program] }) => this.#run(program),
       createChannels: () => [{ name: 'webhook', target: 'test', batchDelayMs: 0, pauseMs: 0, maxBatchSize: 9, send }],

@@ -1,0 +1,20 @@
+/** Says in one sentence why each director serves its VIPs or does not, and what would change that. */
+import type { AgentState } from './agent-state.ts';
+
+/** Returns undefined for an agent before release 0.31.0. */
+export function explainServing({ director, decisions }: AgentState, name: string): string | undefined {
+  const decision = decisions?.find(({ names }) => names.includes(name));
+  return decision && `${director} ${decision.reason}`;
+}
+
+/** A large cluster has the same reason for hundreds of instances. */
+const MAX_NAMES = 3;
+
+export function listServingReasons(states: readonly AgentState[]): string[] {
+  return states.flatMap(({ director, decisions = [] }) =>
+    decisions.map(({ names, reason }) => {
+      const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
+      return `${names.slice(0, MAX_NAMES).join(', ')}${more}: ${director} ${reason}`;
+    }),
+  );
+}
