@@ -98,11 +98,14 @@ setTimeout(() => { console.log(ended); process.exit(); }, Number(process.argv[1]
 
     it('stops the moves with an alarm if the probe needs a free connection', LONG, async () => {
       await limitProxies('frontend health\n  bind 127.0.0.1:8404\n  monitor-uri /health\n');
-      const [before, load] = [await countMoves(), overload(150_000)];
       const diagnose = () => recipe.cli('doctor');
-      const { exitCode } = await eventually(diagnose, ({ all }) => /follows\s+the\s+role/.test(all), 140_000);
-      console.log(`overload: ${await load} connections ended`);
-      expect([exitCode, (await countMoves()) - before]).toEqual([2, 2]);
+      // A restart makes the agents forget the failover of the first test.
+      for (const host of PAIR) await sh(recipe.lab(), host, 'systemctl restart lvs-agent');
+      await eventually(diagnose, ({ exitCode }) => exitCode === 0, 60_000);
+      const [before, load] = [await countMoves(), overload(100_000)];
+      const { exitCode } = await eventually(diagnose, ({ all }) => /follows\s+the\s+role/.test(all), 90_000);
+      // Each move ends all 24 connections.
+      expect([exitCode, (await countMoves()) - before, await load]).toEqual([2, 2, 48]);
     });
   });
 });

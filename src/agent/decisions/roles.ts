@@ -9,7 +9,7 @@ import type { Restraint } from '../vrrp/protocol/instance-state.ts';
 import type { Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
 import { type LocalGroup, listLocalGroups } from './local-instances.ts';
-import { findObstacle, getInstanceGroup, listObstacles, listTrackerObstacles } from './obstacles.ts';
+import { findObstacle, listObstacles, listTrackerObstacles } from './obstacles.ts';
 import { decideAsBackup, hasSilentPeer, isMasterCutOff, type Situation } from './preemption.ts';
 import {
   findShortfall,
@@ -33,7 +33,7 @@ export interface Role extends Verdict {
   readonly shortfall: Shortfall | undefined;
   /** Set while the only peers that rank higher rest. */
   readonly stranded: Shortfall | undefined;
-  /** The member that has the failing service. A hold or a hand-over of one member applies to its whole sync group. */
+  /** The first member. Its hold or hand-over applies to the whole sync group. */
   readonly instance: string;
   readonly rest: Rest;
   /** Since when the MASTER has seemed to be cut off. */
@@ -114,7 +114,7 @@ function decideRole(view: AgentView, facts: RoleFacts, situation: Situation, pee
     restraint: { ...choosePriority(view, situation), ...restraint },
     shortfall,
     stranded,
-    instance: findAffectedMember(view, situation),
+    instance: group.members[0]?.name ?? '',
     rest,
     suspectedMs,
   };
@@ -169,10 +169,4 @@ function choosePriority(view: AgentView, { group, obstacles, reports, masters }:
     ...(doubt?.isQuiet && { isQuiet: true }),
     ...(isFailing && { isFailing: true }),
   };
-}
-
-function findAffectedMember(view: AgentView, { group: { members }, obstacles }: Situation): string {
-  const service = findObstacle(obstacles, 'no-quorum', 'fail-open', 'on-standbys')?.subject;
-  const affected = members.find(({ name }) => service && getInstanceGroup(view, name).services.includes(service));
-  return (affected ?? members[0])?.name ?? '';
 }

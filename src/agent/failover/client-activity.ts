@@ -73,6 +73,7 @@ export interface Takeover {
 
 export function watchTakeover(
   wallMs: number,
+  group: LocalGroup,
   member: LocalInstance,
   observation: Observation,
   last: Takeover | undefined,
@@ -81,8 +82,11 @@ export function watchTakeover(
   if (report?.state !== 'MASTER' || wallMs - report.since >= TAKEOVER_MS) return undefined;
   const before = last?.since === report.since ? last : undefined;
   if (before?.isReached) return before;
-  const interfaces = before?.interfaces ?? observation.listVipInterfaces(serviceIds.length > 0 ? [] : [member]);
-  const [samples, packets] = [interfaces.map(observation.sample), observation.countPackets(member)];
+  const interfaces = before?.interfaces ?? observation.listVipInterfaces(group.serviceIds.length > 0 ? [] : [member]);
+  const samples = interfaces.map(observation.sample);
+  // Beside services, an instance without any is usually the gateway of their replies.
+  const packets =
+    serviceIds.length > 0 ? observation.countPackets(member) : observation.countPackets(group, 'outPackets');
   const hasVipPacket = addresses.some((vip) => samples.some((found) => found?.destinations.has(vip)));
   const isReached = hasVipPacket || packets !== (before?.packets ?? packets);
   return { name, since: report.since, interfaces, packets, isReached };

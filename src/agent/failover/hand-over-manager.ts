@@ -1,10 +1,6 @@
 /**
- * The supervisor's part of a planned hand-over of the MASTER role. The VRRP process does the rest.
- *
- * Before the new MASTER takes over, it sets up a relay: an IPVS service that forwards existing connections to the old
- * MASTER. The new MASTER removes the relay later. The old MASTER keeps serving these connections (as a "lame duck")
- * until none are left. During the hand-over, temporary sysctls let the new MASTER accept packets from the middle of a
- * TCP connection.
+ * The supervisor's part of a planned hand-over (vrrp/protocol/hand-over.ts). Before the new MASTER takes over, it sets up
+ * a relay: an IPVS service that forwards existing connections to the old MASTER, which serves them as a lame duck.
  */
 
 import { parseAddress } from '../../model/address.ts';
@@ -43,25 +39,23 @@ import { LameDuck, type LameDuckOptions } from './lame-duck.ts';
 export interface HandOverManagerOptions extends Runtime, LameDuckOptions {
   readonly temporarySysctls: TemporarySysctls;
   readonly closed: ClosedConnections;
-  /** Folder of relays.json. The folder is cleared at reboot, like the kernel state that the file describes. */
+  /** The folder of relays.json, which a reboot clears along with the IPVS table. */
   readonly folder: string;
-  /** Reconciles the IPVS table and the firewall marks, and waits for the result. */
+  /** Reconciles the IPVS table and the firewall marks. */
   readonly apply: (cause: string) => Promise<void>;
-  /** Returns true if the firewall rules that mark packets for services and hand-overs are installed. */
+  /** Whether the firewall rules that mark packets are installed. */
   readonly hasMarks: () => boolean;
   readonly send: (message: ToVrrp) => void;
 }
 
 /**
- * The sysctls that a new MASTER needs in order to forward existing connections to the old MASTER after a planned
- * failover. `sloppy_tcp` lets IPVS accept packets from the middle of a TCP connection. `sync_persist_mode` keeps the
- * resulting connection entries from being synced to the other directors (see sync_threshold in ip_vs_sync.c).
+ * `sloppy_tcp` lets a relay accept packets from the middle of a TCP connection. `sync_persist_mode` keeps the resulting
+ * entries from being synced to the other directors (see sync_threshold in ip_vs_sync.c).
  */
 const RELAY_SYSCTLS = { 'net.ipv4.vs.sloppy_tcp': '1', 'net.ipv4.vs.sync_persist_mode': '1' };
 /**
- * The sysctls that make IPVS sync a connection to the other directors on every packet. The old MASTER sets them after a
- * planned failover if it syncs by packet count, because a relayed connection could otherwise wait for 50 packets. The
- * load stays low, because the old MASTER receives no other client traffic.
+ * A lame duck that syncs by packet count syncs every packet, because a relayed connection could otherwise wait for 50.
+ * The load stays low, because it receives no other client traffic.
  *
  * With sync by time they are not needed, and they do harm. The kernel holds back its last sync message for up to 3 s
  * (ip_vs_sync.c, IPVS_SYNC_FLUSH_TIME). That message revives a connection that has closed on the new MASTER meanwhile.
@@ -77,7 +71,6 @@ export class HandOverManager {
   #installing: Promise<void> = Promise.resolve();
   /** The new state of each instance that still has a relay but is no longer MASTER. */
   readonly #lostRoles = new Map<string, string>();
-  /** Instances for which this director is not MASTER. */
   #standbyInstances: readonly string[] = [];
   /** Without the rules that mark relayed packets, the kernel would schedule them as new connections. */
   #isMarked: boolean;
@@ -98,7 +91,6 @@ export class HandOverManager {
     this.#isMarked = this.#relays.length > 0;
   }
 
-  /** The IPVS services that forward existing connections to the old MASTER. */
   get services(): readonly DesiredService[] {
     const config = this.#config;
     return config === null ? [] : buildRelayServices(config, this.#orders);
@@ -223,7 +215,7 @@ export class HandOverManager {
     this.#updateSysctls(instances);
   }
 
-  /** Ends the hand-overs that have finished. Called after every reconciliation of the IPVS table. */
+  /** Ends the hand-overs that have finished. */
   onReconciled(): void {
     const instances = this.#instances;
     this.#endFinishedRelays(instances);
@@ -310,7 +302,6 @@ export class HandOverManager {
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
   }
 
-  /** Ends the lame-duck period of each instance that has no connections left. */
   #endLameDucks(instances: readonly InstanceReport[]): void {
     const { view, send } = this.#options;
     const names = instances.flatMap(({ name, lameDuckUntil }) => (lameDuckUntil === undefined ? [] : [name]));

@@ -84,7 +84,6 @@ export class KeyRotator {
     });
   }
 
-  /** Returns one alarm for each key rotation that has not finished in time. */
   alarms(): string[] {
     const nowMs = this.#options.clock.now();
     return listLocalInstances(this.#stored).flatMap((instance) => {
@@ -154,11 +153,8 @@ export class KeyRotator {
     try {
       return readHmacState(fs, paths) ?? {};
     } catch (error) {
-      journal.log(
-        'error',
-        'vrrp.hmac_read_failed',
-        `cannot read the previous HMAC settings, using only the configured ones: ${(error as Error).message}`,
-      );
+      const message = `cannot read the previous HMAC settings, using only the configured ones: ${(error as Error).message}`;
+      journal.log('error', 'vrrp.hmac_read_failed', message);
       return {};
     }
   }

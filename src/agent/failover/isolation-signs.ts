@@ -51,9 +51,12 @@ export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlyS
         found && (found.isPartial || found.sources.values().some((from) => !heard.some((own) => own.address === from)))
       );
     },
-    countPackets({ serviceIds }: Pick<LocalInstance, 'serviceIds'>): number {
+    countPackets(
+      { serviceIds }: Pick<LocalInstance, 'serviceIds'>,
+      counter: 'inPackets' | 'outPackets' = 'inPackets',
+    ): number {
       services ??= Map.groupBy(table.entries, ({ service: { id } }) => (id.kind === 'mark' ? id.mark : id.address));
-      return serviceIds.flatMap((id) => services?.get(id) ?? []).reduce((sum, { stats }) => sum + stats.inPackets, 0);
+      return serviceIds.flatMap((id) => services?.get(id) ?? []).reduce((sum, { stats }) => sum + stats[counter], 0);
     },
     /** Returns the interfaces with the VIPs, or none if the clients of one may arrive on any interface. */
     listVipInterfaces(members: readonly LocalInstance[]): string[] {

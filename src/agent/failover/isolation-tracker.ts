@@ -87,7 +87,9 @@ function track(
     progress: advance(group, reports, observation, last?.progress),
     watch,
     doubt: watch && toDoubt(view, group, watch, reports, observation),
-    takeovers: members.map((member, index) => watchTakeover(view.wallMs, member, observation, last?.takeovers[index])),
+    takeovers: members.map((member, index) =>
+      watchTakeover(view.wallMs, group, member, observation, last?.takeovers[index]),
+    ),
   };
 }
 

@@ -17,7 +17,6 @@ import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 export interface HoldManagerOptions extends Runtime {
   readonly view: AgentView;
   readonly onChange: () => void;
-  /** Folder of holds.json and joining.json. */
   readonly stateFolder: string;
 }
 

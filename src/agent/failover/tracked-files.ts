@@ -20,13 +20,13 @@ export interface TrackedFilesOptions extends Runtime {
 interface WatchedFile {
   readonly path: string;
   state: TrackerState;
-  /** Why stat(2) failed for the tracked file, or null if there was no error. */
+  /** Why stat(2) has failed. */
   problem: string | null;
   watcher: FSWatcher | undefined;
   /** Identity of the watched folder: device, inode and creation time. */
   folder: string | undefined;
   isChecking: boolean;
-  /** True if another check of the file was requested while a check was running. */
+  /** Set if another check was requested while one was running. */
   isStale: boolean;
 }
 
@@ -115,8 +115,7 @@ export class TrackedFiles {
     try {
       const name = basename(watched.path);
       watched.watcher = this.#options.fs.watch(path, { persistent: false }, (_event, changed) => {
-        // Stop watching if the folder itself was removed. A new folder may reuse the inode number, so the replacement
-        // might otherwise go unnoticed.
+        // The folder itself was removed, and a new one may reuse its inode number.
         if (changed === basename(path)) this.#unwatchFolder(watched);
         if (changed === name || changed === basename(path)) void this.#check(watched);
       });
@@ -128,7 +127,7 @@ export class TrackedFiles {
     }
   }
 
-  /** Stops watching the parent folder of the tracked file. The next check starts a new watcher. */
+  /** The next check starts a new watcher. */
   #unwatchFolder(watched: WatchedFile): void {
     watched.watcher?.close();
     watched.watcher = undefined;

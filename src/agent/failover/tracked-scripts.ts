@@ -29,7 +29,7 @@ interface WatchedScript {
   readonly text: string;
   readonly aborter: AbortController;
   status: ScriptTrackerState;
-  /** Why the script's last run failed, or null if there was no failure. */
+  /** Why the last run has failed. */
   problem: string | null;
   /** A hint is logged only once, because the script would repeat it at every interval. */
   hasLoggedHint: boolean;
@@ -44,10 +44,7 @@ export class TrackedScripts {
     this.#options = options;
   }
 
-  /**
-   * Sets the tracked scripts. Unchanged scripts keep running. A script with new timing but the same command keeps its
-   * state, but reports `unknown` until a result confirms it.
-   */
+  /** Unchanged scripts keep running. */
   configure(scripts: readonly TrackScriptConfig[]): void {
     const before = new Map(this.#watched);
     const texts = new Map(scripts.map((script) => [script.name, JSON.stringify(script)]));
@@ -68,10 +65,7 @@ export class TrackedScripts {
     }
   }
 
-  /**
-   * Returns the state of each script. A state is `unknown` until enough results confirm it. Until then, the VRRP
-   * process uses the previous state or the configured initial state.
-   */
+  /** Until enough results confirm a state, it is `unknown`, and the VRRP process keeps the previous or initial one. */
   states(): Record<string, TrackerState> {
     return Object.fromEntries(
       [...this.#watched].map(([name, { status }]) => [name, status.isSettled ? status.state : 'unknown']),
@@ -131,10 +125,7 @@ export class TrackedScripts {
   }
 }
 
-/**
- * Returns the initial state of a tracked script. The state of a previous script with the same name is reused if the
- * command and its rights are unchanged. A result must confirm it, because the new timeout may be too short.
- */
+/** A script with the same command and rights keeps its state. A result must confirm it, because the timeout may be new. */
 function getInitialStatus(script: TrackScriptConfig, before: WatchedScript | undefined): ScriptTrackerState {
   if (before === undefined) return { state: script.start, contraryResults: 0, isSettled: false };
   const identify = (config: TrackScriptConfig): string => JSON.stringify([config.run, pickRunAs(config)]);

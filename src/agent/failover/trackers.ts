@@ -1,7 +1,6 @@
 /**
- * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files, processes and service health. The
- * states of all trackers are sent to the VRRP process in one message, because a thousand health statuses can change in
- * one event loop iteration. The message is sent only when a state has changed.
+ * Runs the trackers that the VRRP process cannot evaluate itself: scripts, files, processes and service health. Their
+ * states go out in one message, because a thousand health statuses can change in one iteration of the event loop.
  */
 
 import { listAnnouncementsOf } from '../../model/config/bgp.ts';
@@ -58,7 +57,7 @@ export class Trackers {
     this.#processes.configure(this.#tracked.processes);
   }
 
-  /** Sends changed tracker states to the VRRP process at the end of this event loop iteration. */
+  /** Publishes at the end of this iteration of the event loop. */
   scheduleUpdate(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -68,10 +67,6 @@ export class Trackers {
     });
   }
 
-  /**
-   * Returns why a tracked script last failed, why a tracked file cannot be checked, or why a process tracker is down.
-   * Returns null if there is no problem.
-   */
   #getProblem(kind: TrackerKind, name: string): string | null {
     if (kind === 'script') return this.#scripts.problems()[name] ?? null;
     if (kind === 'process') return this.#processes.getProblem(name);

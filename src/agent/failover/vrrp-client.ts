@@ -5,16 +5,6 @@ import { createLineReader } from '../runtime/line-reader.ts';
 import { applyChanges } from '../vrrp/protocol/report-changes.ts';
 import type { FromVrrp, FullReport, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 
-const MESSAGE_TYPES: readonly FromVrrp['type'][] = [
-  'report',
-  'changes',
-  'transition',
-  'configured',
-  'recording',
-  'relay',
-  'hand-over',
-  'lower-priority',
-];
 const RECONNECT_DELAY_MS = 500;
 /** The VRRP process counts as dead after this long without a message. It normally sends a report every second. */
 const LIVENESS_TIMEOUT_MS = 3_000;
@@ -34,7 +24,6 @@ export interface VrrpClientOptions {
   readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
   readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
   readonly onLowerPriority: (event: Extract<FromVrrp, { type: 'lower-priority' }>) => void;
-  /** Called for every report from the VRRP process, including the first. */
   readonly onReport: (instances: readonly InstanceReport[]) => void;
   readonly onAlive: (alive: boolean) => void;
 }
@@ -42,7 +31,6 @@ export interface VrrpClientOptions {
 export type Recording = Extract<FromVrrp, { type: 'recording' }>;
 
 export class VrrpClient {
-  /** When the last report arrived. */
   reported: { readonly atMs: number; readonly wallMs: number } | null = null;
   readonly #options: VrrpClientOptions;
   /** The last published message of each type on this connection, as JSON. */
@@ -93,7 +81,7 @@ export class VrrpClient {
     return this.#isConnected && this.#listenedUntilMs - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
-  /** The last report from the VRRP process. The report is kept after that process dies. */
+  /** It is kept after the VRRP process dies. */
   get report(): FullReport | undefined {
     return this.#report;
   }
@@ -120,19 +108,12 @@ export class VrrpClient {
     return true;
   }
 
-  /**
-   * Tells the VRRP process to read the saved configuration.
-   * @returns why the configuration was rejected, or null if it was accepted. The result is also null if the process is
-   * not connected or does not reply, because the process reads config.json when it starts.
-   */
+  /** Returns why the saved configuration was rejected. No reply is no error, because the process reads it at its start. */
   async configure(): Promise<string | null> {
     return (await this.#ask({ type: 'config', config: {} }, 'configured'))?.error ?? null;
   }
 
-  /**
-   * Tells the VRRP process to start or stop recording its events to a file.
-   * @returns null if there is no reply, for example from an older release
-   */
+  /** Starts or stops recording the VRRP events to a file. An older release does not reply. */
   record(on: boolean): Promise<Recording | null> {
     return this.#ask({ type: 'record', on }, 'recording');
   }
@@ -227,15 +208,11 @@ export class VrrpClient {
   }
 }
 
-/**
- * Parses one message from the VRRP process. Returns undefined for an invalid line or an unknown message type, which can
- * come from a VRRP process of another release.
- */
+/** A VRRP process of another release can send types that this one does not know, and so does not handle. */
 function parseLine(line: string): FromVrrp | undefined {
   try {
     const value: unknown = JSON.parse(line);
-    const type = typeof value === 'object' && value !== null && 'type' in value ? value.type : undefined;
-    return MESSAGE_TYPES.some((known) => known === type) ? (value as FromVrrp) : undefined;
+    return typeof value === 'object' && value !== null && 'type' in value ? (value as FromVrrp) : undefined;
   } catch {
     return undefined;
   }

@@ -7,6 +7,11 @@ export function explainServing({ director, decisions }: AgentState, name: string
   return decision && `${director} ${decision.reason}`;
 }
 
+/** Puts the cause and what would change it on separate lines, so that a narrow terminal shows both. */
+export function splitReason(sentence: string): string[] {
+  return sentence.replace('; ', ';\n  ').split('\n');
+}
+
 /** A large cluster has the same reason for hundreds of instances. */
 const MAX_NAMES = 3;
 

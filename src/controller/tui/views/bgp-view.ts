@@ -4,7 +4,7 @@ import { getAnnouncedTraffic } from '../../../model/status/announced-traffic.ts'
 import { formatExported, formatVips } from '../../../model/status/announcements.ts';
 import type { SessionState } from '../../../model/status/bgp-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
-import { explainServing } from '../../../model/status/serving-reasons.ts';
+import { explainServing, splitReason } from '../../../model/status/serving-reasons.ts';
 import {
   type AnnouncementRow,
   buildAnnouncementRows,
@@ -34,7 +34,7 @@ export const bgpView: TopView = {
     if (row === undefined) return [];
     const [why, sessions] = [explainRow(row), (listSessions(row) ?? []).map(describeSession)];
     return why
-      ? [`Role and sessions of ${row.director.name}`, why, ...sessions]
+      ? [`Role and sessions of ${row.director.name}`, ...splitReason(why), ...sessions]
       : [`Sessions of ${row.director.name}`, ...sessions];
   },
   operationHints: [],

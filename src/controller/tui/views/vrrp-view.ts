@@ -5,7 +5,7 @@
 
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
-import { explainServing } from '../../../model/status/serving-reasons.ts';
+import { explainServing, splitReason } from '../../../model/status/serving-reasons.ts';
 import { describePriorityAdjustments } from '../../../model/status/vrrp-tracker-status.ts';
 import { hasAnnouncements } from '../data/announcement-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
@@ -44,7 +44,7 @@ export const vrrpView: TopView = {
     if (row === undefined) return [];
     const reasons = context.cluster.directors.flatMap(({ state }) => (state && explainServing(state, row.name)) ?? []);
     const caption = `${reasons.length > 0 ? 'Roles and last' : 'Last'} transitions of ${row.name} (UTC)`;
-    return [caption, ...reasons, ...formatTransitions(context, row.name)];
+    return [caption, ...reasons.flatMap(splitReason), ...formatTransitions(context, row.name)];
   },
   drillDownView: 'events',
 };

@@ -31,6 +31,15 @@ it('mentions an undone trial for an hour, without an alarm', () => {
   expect(showStatus(withLb2({ undoneTrial: { ...UNDONE, at: at - 3_600_000 } }))).not.toContain('trial');
 });
 
+it('says in one line why a director does not serve many instances', () => {
+  const decisions = [
+    { names: [...'abcde'], action: 'abstain', reason: 'does not serve, because \u001b[2Jit is on trial' },
+  ];
+  const text = showStatus(withLb2({ decisions }));
+  expect(text).toMatch(/^a, b, c and 2 more: lb2 does not serve, because .*it is on trial$/m);
+  expect(text).not.toContain('\u001b');
+});
+
 function readRecords(printed) {
   const host = new SimulatedHost('lb2');
   host.prints.set('trials', printed);

@@ -33,6 +33,16 @@ it('shows the latest transitions of the selected instance below the table, newes
   expect(renderText(pressKeys(withInstances(2), '4', 'd'), 100, 40)).toMatch(/Transition .*BACKUP → MASTER/);
 });
 
+it('says why each director serves or does not', () => {
+  const cluster = createClusterWith(({ vrrp: { instances } }) => ({
+    decisions: [
+      { names: instances.map(({ name }) => name), action: 'stay', reason: 'serves, because A; it stops if B' },
+    ],
+  }));
+  expect(renderText(pressKeys(cluster, '4'))).toMatch(/lb1 serves, because A;\n +it stops if B\n +lb2 serves/);
+  expect(renderText(pressKeys(cluster, '4', 'd'), 100, 40)).toMatch(/Why +lb1 serves, because A; it stops if B/);
+});
+
 it('keeps transitions visible below a long table without overflowing the screen', () => {
   const model = pressKeys(withInstances(30), '4');
   expect(renderText(model, 80, 24)).toContain('cause 2');
