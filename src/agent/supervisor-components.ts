@@ -145,7 +145,7 @@ export class Components {
       overrides: () => this.#overrideStore.all,
       readLeads: () => {
         const [view, served] = [takeSnapshot(this.view), this.#listServedServices()];
-        return (service) => findLead(view, service, served.has(service.name));
+        return (service) => ({ lead: findLead(view, service), isServed: served.has(service.name) });
       },
       createProbe: (spec) =>
         spec.path === undefined
@@ -271,8 +271,8 @@ function createView(components: Components, clock: Clock): AgentView {
     },
     get vrrp() {
       const { isConnected, isAlive, reported, instances } = components.vrrpClient;
-      const { unproven, doubts, unreached } = components.isolation;
-      return { isConnected, isAlive, reported, instances, unproven, doubts, unreached };
+      const { unproven, doubts, severed, unreached } = components.isolation;
+      return { isConnected, isAlive, reported, instances, unproven, doubts, severed, unreached };
     },
     get peers() {
       return components.peerSync.view;

@@ -34,6 +34,7 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
       instances: [],
       unproven: new Set(),
       doubts: new Map(),
+      severed: new Set(),
       unreached: new Map(),
       ...vrrp,
     },

@@ -44,6 +44,16 @@ describe('a fail-back', () => {
     expect(changes.at(-1)[1]).toBe('web1');
   });
 
+  it('is not taken back by a director that withdraws at that moment', async () => {
+    const settings = { kind: 'bgp', withdraws: true, hasFastChecks: true, hasPools: true };
+    const faults = [
+      { ...outage(7, 'web1', 'web2'), atS: 5 },
+      { ...outage(1, 'api1'), atS: 24.5 },
+    ];
+    const { cluster } = await playStory({ settings, faults, seed: 1_210_757_853 });
+    expect(cluster.lines.filter((line) => line.includes('check.standbys_started'))).toHaveLength(2);
+  });
+
   it('does not wait on a BACKUP that alone has lost the primary', async () => {
     expect(await play({}, [lose(2, 12), { type: 'handOver', atS: 30, forS: 1 }])).toEqual([]);
   });
@@ -104,6 +114,12 @@ describe('a port that cannot send', () => {
 
   it.each(PORTS)('or receive (%s, %s) moves nothing if it is on the BACKUP', async (...port) => {
     expect(await watch({ settings, faults: [cut(2, 0, 80, ...port)] }, describeHolders)).toEqual([]);
+  });
+
+  it.each(PORTS)('or receive (%s, %s) keeps a preferred director from preempting', async (...port) => {
+    const story = { settings: { ...settings, preempts: true }, faults: [cut(1, 0, 80, ...port)] };
+    const changes = await watch(story, describeService);
+    expect(changes.filter(([second]) => second < 80).at(-1)).toEqual([within(0, 27), 'served']);
   });
 
   it('stops the moves on a network without clients, where both sides look cut off', async () => {

@@ -39,11 +39,11 @@ export function formatNote(service: ServiceConfig, { standbys, servingQuorum }: 
 }
 
 /** Of two directors that serve clients, the one on the normal realservers leads. */
-export function findLead({ peers, nowMs }: AgentView, service: ServiceConfig, isServed: boolean): Lead | undefined {
+export function findLead({ peers, nowMs }: AgentView, service: ServiceConfig): Lead | undefined {
   const isTold = (lead: Lead): boolean =>
     peers.all.some(
       (peer) => isInContact(peer, nowMs) && hasAny(peer.lastMessage?.failBacks, [`${lead} ${toId(service)}`]),
     );
   if (isTold('normal')) return 'normal';
-  return !isServed && isTold('waiting') ? 'waiting' : undefined;
+  return isTold('waiting') ? 'waiting' : undefined;
 }

@@ -33,11 +33,19 @@ import {
   type RealserverStateCacheOptions,
 } from './realserver-state-cache.ts';
 
+/** A director that has just had clients joins no wait, because the peer is about to follow it instead. */
+const FOLLOW_MS = 4_000;
+
+interface LeadFacts {
+  readonly lead: Lead | undefined;
+  readonly isServed: boolean;
+}
+
 export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   /** Returns the quorum state that was last passed to the notify commands, by this agent process or a previous one. */
   readonly getNotifiedQuorum: (service: string) => Quorum;
   /** Returns a function that says what the peers do with a service that has standbys. */
-  readonly readLeads?: () => (service: ServiceConfig) => Lead | undefined;
+  readonly readLeads?: () => (service: ServiceConfig) => LeadFacts;
   readonly onEvent: (event: ServiceChange) => void;
   /** Called with the same changes, but only once for those that many services have in common. */
   readonly onSummary?: (event: ServiceChange) => void;
@@ -53,6 +61,8 @@ interface ServiceRecord {
   /** Replaces `health` as the starting point of the next evaluation. The events still describe the change of `health`. */
   restored?: ServiceHealth | undefined;
   rating?: ServiceRating;
+  /** When this director last had the clients of a service with standbys. */
+  servedMs?: number;
   /** How often a realserver has become suspect. */
   suspicions: number;
   /**
@@ -131,12 +141,12 @@ export class ServicePolicies {
     const nowMs = clock.now();
     this.#members.refreshOverrides();
     const changes: ServiceChange[] = [];
-    let getLead: ((service: ServiceConfig) => Lead | undefined) | undefined;
+    let getLead: ((service: ServiceConfig) => LeadFacts) | undefined;
     for (const record of this.#services.values()) {
       const { service, adopted } = record;
       if (service.failBack !== undefined) {
         getLead ??= this.#options.readLeads?.();
-        followLead(record, getLead?.(service));
+        followLead(record, nowMs, getLead?.(service));
       }
       const { rules } = record;
       const snapshot = this.#members.getSnapshot(service);
@@ -242,7 +252,10 @@ export class ServicePolicies {
   }
 }
 
-function followLead(record: ServiceRecord, lead: Lead | undefined): void {
+function followLead(record: ServiceRecord, nowMs: number, facts?: LeadFacts): void {
+  if (facts?.isServed) record.servedMs = nowMs;
+  const hasServed = nowMs - (record.servedMs ?? Number.NEGATIVE_INFINITY) < FOLLOW_MS;
+  const lead = facts?.lead === 'waiting' && hasServed ? undefined : facts?.lead;
   if (lead !== record.rules.lead) Object.assign(record, { rules: { ...record.rules, lead }, snapshot: null });
 }
 

@@ -49,6 +49,8 @@ export interface AgentView {
     readonly unproven: ReadonlySet<string>;
     /** The MASTERs that may have a rival, because a peer is silent or is MASTER too. */
     readonly doubts: ReadonlyMap<string, Doubt>;
+    /** The instances on whose network no peer answers, although peer sync works. */
+    readonly severed: ReadonlySet<string>;
     /** The new MASTERs that no client has reached yet, each with the time since the takeover. */
     readonly unreached: ReadonlyMap<string, number>;
   };

@@ -86,8 +86,8 @@ function findDelay(view: AgentView, situation: Situation): string | undefined {
   const { group, masters, isIgnored, awaitsResync } = situation;
   if (view.isOnTrial) return 'its configuration is on trial; it may preempt when lvsctl has confirmed it';
   if (isIgnored) return 'the MASTER has ignored its advertisements; it tries again after 5 minutes';
-  if (isSplit(view, situation))
-    return 'it hears the MASTER on only some networks; it may preempt when they are repaired';
+  if (isSplit(view, situation) || group.members.some(({ name }) => view.vrrp.severed.has(name)))
+    return 'it reaches the MASTER on only some networks; it may preempt when they are repaired';
   // The others preempt only after a failure of the MASTER, which cannot wait.
   if (!group.members.some(({ priority, speakers }) => speakers.some((other) => other.priority < priority)))
     return undefined;

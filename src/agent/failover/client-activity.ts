@@ -57,9 +57,11 @@ function getPortPauseMs({ peersInContact }: Observation): number {
   return peersInContact === 'none' ? PORT_PAUSE_MS : WATCHED_PAUSE_MS;
 }
 
-function listWatched({ members, serviceIds }: LocalGroup, { isSevered }: Observation): LocalInstance[] {
-  if (serviceIds.length > 0) return [];
-  return members.filter(members.some(isSevered) ? isSevered : ({ sharesNetwork }) => sharesNetwork);
+function listWatched(group: LocalGroup, { listSevered }: Observation): LocalInstance[] {
+  const severed = listSevered(group);
+  return severed.length > 0
+    ? severed
+    : group.members.filter((own) => own.sharesNetwork && group.serviceIds.length === 0);
 }
 
 /** Whether a packet for a VIP of an instance has arrived since it became MASTER. */

@@ -1,7 +1,7 @@
 /** Collects the signs that a director has contact with its peers and its clients (isolation-tracker.ts). */
 import type { Address } from '../../model/address.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
-import { type LocalInstance, listLocalInstances } from '../decisions/local-instances.ts';
+import { type LocalGroup, type LocalInstance, listLocalInstances } from '../decisions/local-instances.ts';
 import type { ClientTraffic, PacketSample } from '../kernel/client-traffic.ts';
 import type { HasNeighbours, ResolveMacs } from '../kernel/neighbours.ts';
 import { isInContact, listPeerMasters } from '../peer-sync/peer-state.ts';
@@ -38,12 +38,13 @@ export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlyS
     asked,
     sample,
     hasNeighbours: (device: string) => readOnce(neighbours, device, links.hasNeighbours),
-    /** Whether the peers that are heard do not answer on the other network of this instance. */
-    isSevered({ sharesNetwork, peerAddresses }: LocalInstance): boolean {
-      const addresses = sharesNetwork ? [] : heard.flatMap(({ director }) => peerAddresses.get(director) ?? []);
-      for (const address of addresses) asked.add(address);
-      return addresses.length > 0 && addresses.every((address) => unresolved.has(address));
-    },
+    /** Lists the members on whose network the peers do not answer. With services, the health checks watch the networks. */
+    listSevered: ({ members, serviceIds }: LocalGroup): LocalInstance[] =>
+      (serviceIds.length === 0 && members.length > 1 ? members : []).filter(({ sharesNetwork, peerAddresses }) => {
+        const addresses = sharesNetwork ? [] : heard.flatMap(({ director }) => peerAddresses.get(director) ?? []);
+        for (const address of addresses) asked.add(address);
+        return addresses.length > 0 && addresses.every((address) => unresolved.has(address));
+      }),
     /** Neighbours stop sending to a port that cannot answer ARP. The messages of a peer show only that it receives. */
     hasTraffic(device: string): boolean | null {
       const found = sample(device);

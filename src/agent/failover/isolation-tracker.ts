@@ -35,6 +35,7 @@ interface Progress {
 export class IsolationTracker {
   unproven: ReadonlySet<string> = new Set();
   doubts: ReadonlyMap<string, Doubt> = new Map();
+  severed: ReadonlySet<string> = new Set();
   unreached: ReadonlyMap<string, number> = new Map();
   /** By the ID of the group. */
   #groups = new Map<string, TrackedGroup>();
@@ -51,6 +52,7 @@ export class IsolationTracker {
     this.#groups = new Map(groups.map((own) => [own.group.id, own]));
     this.unproven = new Set(members.flatMap(({ name, progress }) => (progress.isProven ? [] : name)));
     this.doubts = new Map(members.flatMap(({ name, doubt }) => (doubt ? [[name, doubt]] : [])));
+    this.severed = new Set(groups.flatMap(({ group }) => observation.listSevered(group).map(({ name }) => name)));
     this.unreached = new Map(groups.flatMap((own) => listUnreached(view, own, observation)));
     links.clientTraffic.retain(new Set(observation.samples.keys()));
     if (view.nowMs < this.#resolveAtMs) return;

@@ -54,17 +54,12 @@ function mayLoseToKeepalived(peers: readonly Peer[], { serviceIds }: LocalGroup)
   return serviceIds.length === 0 && peers.some(({ lastMessage }) => lastMessage === null);
 }
 
-function isContested(
-  peers: readonly Peer[],
-  group: LocalGroup,
-  { nowMs, peerMasters, isSevered }: Observation,
-): boolean {
-  if (group.ids.some((id) => peerMasters.has(id))) return true;
-  if (group.members.length === 1) return false;
-  // A sync group that has lost only one of its networks keeps its BACKUP from taking over. With services, the health
-  // checks watch the other networks.
-  const isUnheard = peers.some((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
-  return isUnheard || (group.serviceIds.length === 0 && group.members.some(isSevered));
+function isContested(peers: readonly Peer[], group: LocalGroup, observation: Observation): boolean {
+  const { nowMs, peerMasters, listSevered } = observation;
+  if (group.ids.some((id) => peerMasters.has(id)) || listSevered(group).length > 0) return true;
+  // A sync group that can send on only one of its networks keeps its BACKUP from taking over.
+  const isDeaf = (peer: Peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard;
+  return group.members.length > 1 && peers.some(isDeaf);
 }
 
 export function toDoubt(
