@@ -94,7 +94,7 @@ function decideRole(view: AgentView, facts: RoleFacts, situation: Situation, pee
     isFailing: isMaster && rank.failing + rank.fallbacks > 0,
     hasLeft: states.includes('BACKUP') && !isMaster,
     isPeerLeaving: !isMaster && situation.masters.some((peer) => readStanding(peer, group.ids).isLeaving),
-    // A network on which nobody sends looks cut off from both sides, and each move ends the connections of a proxy.
+    // Limit these takeovers, because on an idle network each new MASTER seems cut off too, and would be replaced in turn.
     hasGuessed: isMaster && before?.restraint.isPreempting === true && group.services.length === 0 && states.length > 1,
   });
   const rests = !isMaster && isResting(rest, nowMs);

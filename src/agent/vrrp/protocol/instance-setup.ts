@@ -99,7 +99,7 @@ export interface Tracker {
   readonly name: string;
   readonly weight: number;
   readonly reverse: boolean;
-  /** If set, the tracker causes no FAULT. The supervisor moves the role (decisions/automatic-step-down.ts). */
+  /** If set, the tracker causes no FAULT. The supervisor moves the role (decisions/roles.ts). */
   readonly onFail?: 'hand_over' | undefined;
   /** The state assumed until the first result. If absent, the instance waits for that result. */
   readonly start?: 'up' | 'down';
