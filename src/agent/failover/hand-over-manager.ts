@@ -137,14 +137,11 @@ export class HandOverManager {
   }
 
   recordHandOver({ instance, outcome, cause }: Extract<FromVrrp, { type: 'hand-over' }>): void {
+    const failure = `the hand-over failed and this director is still MASTER: ${cause}`;
     const [level, code, text] =
       outcome === 'begun'
         ? (['notice', 'vrrp.hand_over_started', `handing over the MASTER role (${cause})`] as const)
-        : ([
-            'warning',
-            'vrrp.hand_over_failed',
-            `the hand-over failed and this director is still MASTER: ${cause}`,
-          ] as const);
+        : (['warning', 'vrrp.hand_over_failed', failure] as const);
     this.#options.journal.record(level, code, `${instance}: ${text}`, { instance });
   }
 
@@ -165,7 +162,7 @@ export class HandOverManager {
     const more = names.size > 1 ? ` and ${names.size - 1} more` : '';
     await this.#options.apply(`taking over ${orders[0]?.instance}${more} from ${orders[0]?.to}`);
     this.#isMarked = this.#options.hasMarks();
-    this.#updateSysctls(this.#instances ?? []);
+    this.#updateSysctls();
     void this.#confirmRelays([...names.values()]);
   }
 
@@ -221,7 +218,7 @@ export class HandOverManager {
     this.#endFinishedRelays(instances);
     if (instances === null) return;
     this.#endLameDucks(instances);
-    this.#updateSysctls(instances);
+    this.#updateSysctls();
   }
 
   /** A relay ends as soon as this director loses the role, or two directors could forward to each other in a loop. */
@@ -298,7 +295,7 @@ export class HandOverManager {
       const message = `${instance}: stopped relaying connections to ${to}: ${getReason(relay)}`;
       this.#options.journal.log('info', 'vrrp.relay_ended', message, { instance, to });
     }
-    this.#updateSysctls(this.#instances ?? []);
+    this.#updateSysctls();
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
   }
 
@@ -319,7 +316,7 @@ export class HandOverManager {
   }
 
   /** A lame duck that is MASTER of another instance does not sync every packet, because that applies to all traffic. */
-  #updateSysctls(instances: readonly InstanceReport[]): void {
+  #updateSysctls(instances = this.#instances ?? []): void {
     const config = this.#config;
     const hasBusyLameDuck = instances.some(
       ({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name),

@@ -103,13 +103,8 @@ export class HoldManager {
    */
   hold(hold: HoldRecord, allowsUnknown = false): void {
     const { instance, owner, reason, until } = hold;
-    if (
-      !allowsUnknown &&
-      instance !== null &&
-      !listLocalInstances(this.#stored).some(({ name }) => name === instance)
-    ) {
+    if (!allowsUnknown && instance !== null && !listLocalInstances(this.#stored).some(({ name }) => name === instance))
       throw new HttpError('unknown_instance', `this director has no VRRP instance named ${instance}`);
-    }
     this.#save([...this.#holds.filter((held) => !isSame(held, hold)), hold]);
     const subject = instance === null ? 'all instances are' : `${instance} is`;
     const origin = reason === null ? owner : `${owner}: ${reason}`;

@@ -41,7 +41,11 @@ export class TrackedFiles {
 
   /** Sets the tracked paths. Paths that were already tracked keep their state. */
   configure(paths: readonly string[]): void {
-    for (const [path, watched] of this.#watched) if (!paths.includes(path)) this.#remove(watched);
+    for (const [path, watched] of this.#watched) {
+      if (paths.includes(path)) continue;
+      this.#watched.delete(path);
+      this.#unwatchFolder(watched);
+    }
     for (const path of paths) {
       if (this.#watched.has(path)) continue;
       const watched: WatchedFile = {
@@ -63,18 +67,12 @@ export class TrackedFiles {
     return Object.fromEntries([...this.#watched].map(([path, { state }]) => [path, state]));
   }
 
-  problems(): Record<string, string | null> {
-    return Object.fromEntries([...this.#watched].map(([path, { problem }]) => [path, problem]));
+  getProblem(path: string): string | null {
+    return this.#watched.get(path)?.problem ?? null;
   }
 
   stop(): void {
-    this.#cancelTimer();
-    for (const watched of this.#watched.values()) this.#remove(watched);
-  }
-
-  #remove(watched: WatchedFile): void {
-    this.#watched.delete(watched.path);
-    this.#unwatchFolder(watched);
+    this.configure([]);
   }
 
   #schedulePoll(): void {
@@ -137,22 +135,22 @@ export class TrackedFiles {
   #updateState(watched: WatchedFile, found: FileStatus): void {
     const { journal, onChange } = this.#options;
     const { path, state: before } = watched;
+    const fields = { file: path };
     if (found.problem !== null && found.problem !== watched.problem)
-      journal.log('warning', 'tracker.file_check_failed', `cannot check tracked file ${path}: ${found.problem}`, {
-        file: path,
-      });
+      journal.log(
+        'warning',
+        'tracker.file_check_failed',
+        `cannot check tracked file ${path}: ${found.problem}`,
+        fields,
+      );
     watched.problem = found.problem;
     // Keep the previous state if stat failed.
     if (found.state === null || found.state === before) return;
     watched.state = found.state;
     if (found.state === 'down')
-      journal.log('warning', 'tracker.file_down', `tracked file ${path} exists, so its tracker is down`, {
-        file: path,
-      });
+      journal.log('warning', 'tracker.file_down', `tracked file ${path} exists, so its tracker is down`, fields);
     else if (before === 'down')
-      journal.log('notice', 'tracker.file_up', `tracked file ${path} was removed, so its tracker is up`, {
-        file: path,
-      });
+      journal.log('notice', 'tracker.file_up', `tracked file ${path} was removed, so its tracker is up`, fields);
     onChange();
   }
 }

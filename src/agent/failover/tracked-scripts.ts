@@ -26,7 +26,6 @@ export interface TrackedScriptsOptions {
 
 interface WatchedScript {
   readonly script: TrackScriptConfig;
-  readonly text: string;
   readonly aborter: AbortController;
   status: ScriptTrackerState;
   /** Why the last run has failed. */
@@ -48,12 +47,16 @@ export class TrackedScripts {
   configure(scripts: readonly TrackScriptConfig[]): void {
     const before = new Map(this.#watched);
     const texts = new Map(scripts.map((script) => [script.name, JSON.stringify(script)]));
-    for (const [name, { text }] of before) if (texts.get(name) !== text) this.#remove(name);
+    for (const [name, { script, cancelTimer, aborter }] of before) {
+      if (texts.get(name) === JSON.stringify(script)) continue;
+      this.#watched.delete(name);
+      cancelTimer();
+      aborter.abort();
+    }
     for (const script of scripts) {
       if (this.#watched.has(script.name)) continue;
       const watched = {
         script,
-        text: JSON.stringify(script),
         aborter: new AbortController(),
         status: getInitialStatus(script, before.get(script.name)),
         problem: null,
@@ -72,19 +75,12 @@ export class TrackedScripts {
     );
   }
 
-  problems(): Record<string, string | null> {
-    return Object.fromEntries([...this.#watched].map(([name, { problem }]) => [name, problem]));
+  getProblem(name: string): string | null {
+    return this.#watched.get(name)?.problem ?? null;
   }
 
   stop(): void {
-    for (const name of [...this.#watched.keys()]) this.#remove(name);
-  }
-
-  #remove(name: string): void {
-    const watched = this.#watched.get(name);
-    this.#watched.delete(name);
-    watched?.cancelTimer();
-    watched?.aborter.abort();
+    this.configure([]);
   }
 
   async #run(watched: WatchedScript): Promise<void> {
@@ -113,14 +109,9 @@ export class TrackedScripts {
   #reportChange(name: string, state: TrackerState, problem: string | undefined): void {
     const { journal, onChange } = this.#options;
     const cause = problem === undefined ? '' : `: ${problem}`;
-    journal.log(
-      state === 'down' ? 'warning' : 'notice',
-      state === 'down' ? 'tracker.script_down' : 'tracker.script_up',
-      `script ${name} is ${state}${cause}`,
-      {
-        script: name,
-      },
-    );
+    const [message, fields] = [`script ${name} is ${state}${cause}`, { script: name }];
+    if (state === 'down') journal.log('warning', 'tracker.script_down', message, fields);
+    else journal.log('notice', 'tracker.script_up', message, fields);
     onChange();
   }
 }

@@ -68,9 +68,9 @@ export class Trackers {
   }
 
   #getProblem(kind: TrackerKind, name: string): string | null {
-    if (kind === 'script') return this.#scripts.problems()[name] ?? null;
+    if (kind === 'script') return this.#scripts.getProblem(name);
     if (kind === 'process') return this.#processes.getProblem(name);
-    return kind === 'file' ? (this.#files.problems()[name] ?? null) : null;
+    return kind === 'file' ? this.#files.getProblem(name) : null;
   }
 
   /** Returns the scripts and processes of an announcement. They act like VRRP trackers with `on_fail: hand_over`. */

@@ -100,7 +100,7 @@ describe('a tracked file', () => {
   it('keeps its state if stat fails, and the error is logged once', async () => {
     const hold = join(folder, 'x'.repeat(300));
     files.configure([hold]);
-    await vi.waitFor(() => expect(files.problems()[hold]).toMatch(/ENAMETOOLONG/));
+    await vi.waitFor(() => expect(files.getProblem(hold)).toMatch(/ENAMETOOLONG/));
     await waitForStateAfterPoll(hold, 'unknown');
     expect(lines.filter((line) => line.includes('cannot check tracked file'))).toHaveLength(1);
     expect(onChange).not.toHaveBeenCalled();

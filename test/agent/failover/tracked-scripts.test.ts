@@ -120,8 +120,8 @@ it('logs the first failure of a script that starts down, and reports the error u
   expect(lines).toEqual([
     '<4>script nginx is down: refusing to run x as root kind=tracker code=tracker.script_down script=nginx\n',
   ]);
-  expect(scripts.problems()).toEqual({ nginx: 'refusing to run x as root' });
+  expect(scripts.getProblem('nginx')).toBe('refusing to run x as root');
   clock.advance(1_000);
   await runs[1]!.end();
-  expect(scripts.problems()).toEqual({ nginx: null });
+  expect(scripts.getProblem('nginx')).toBeNull();
 });
