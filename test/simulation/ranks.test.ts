@@ -1,5 +1,6 @@
 /** Plays stories in which the directors must agree on who serves, and on the realservers that get the clients. */
 import { describe, expect, it } from 'vitest';
+import { formatPolicyAlarms } from '../../src/model/status/quorum-and-fallback-alarms.ts';
 import { listServingReasons } from '../../src/model/status/serving-reasons.ts';
 import { VIP } from './site.ts';
 import { playStory, startCluster } from './story.ts';
@@ -42,6 +43,37 @@ describe('a fail-back', () => {
     const changes = await play({ kind: 'bgp' }, [lose(1, forS)]);
     expect(changes.filter(([second]) => second > forS + 12)).toEqual([]);
     expect(changes.at(-1)[1]).toBe('web1');
+  });
+
+  describe('with `connections: reset` on announcing directors', () => {
+    const reset = ({ services: { web } }) => Object.assign(web.fail_back, { connections: 'reset' });
+    const settings = { kind: 'bgp', edits: [keepOnePrimary, reset] };
+
+    it.each([12, 30])('never has two writers when one has lost the primary for %i s', async (forS) => {
+      expect(await play(settings, [lose(1, forS)])).toEqual([]);
+    });
+
+    it.each([1, 2, 3])('never has two writers when the primary fails (run %i)', async (seed) => {
+      const changes = await play(settings, [outage(30, 'web1')], seed);
+      expect(changes.find(([, writers]) => writers !== '')).toEqual([within(0, 12), 'web3']);
+    });
+
+    it('says that the standby waits', async () => {
+      const cluster = await startCluster({ ...settings, hasPools: true });
+      const listAlarms = () => cluster.directors[0].supervisor.state().policies.flatMap(formatPolicyAlarms);
+      cluster.outages.add((name, realserver) => name === 'lb1' && realserver === 'web1');
+      await cluster.run(15);
+      expect(listAlarms()).toEqual([expect.stringContaining('its clients can fail here, and its standbys wait')]);
+      expect(cluster.lines.join()).not.toContain('check.standbys_started');
+    });
+
+    it('uses the standby after all if the peer is no better', async () => {
+      const mirror = ({ services: { web, api } }) =>
+        Object.assign(api, { checks: web.checks, realservers: [{ name: 'api1' }, { name: 'web3', standby: true }] });
+      const faults = [lose(1, 50), { ...lose(2, 50), realservers: ['api1'] }];
+      const changes = await play({ ...settings, edits: [...settings.edits, mirror] }, faults);
+      expect(changes.at(0)).toEqual([within(20, 10), 'web1 web3']);
+    });
   });
 
   it('is not taken back by a director that withdraws at that moment', async () => {

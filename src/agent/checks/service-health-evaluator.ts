@@ -35,6 +35,8 @@ import {
 
 /** A director that has just had clients joins no wait, because the peer is about to follow it instead. */
 const FOLLOW_MS = 4_000;
+/** Added to the window of the checks. A director that has not withdrawn by then has no peer to leave the clients to. */
+const WITHDRAWAL_MS = 6_000;
 
 interface LeadFacts {
   readonly lead: Lead | undefined;
@@ -256,7 +258,14 @@ function followLead(record: ServiceRecord, nowMs: number, facts?: LeadFacts): vo
   if (facts?.isServed) record.servedMs = nowMs;
   const hasServed = nowMs - (record.servedMs ?? Number.NEGATIVE_INFINITY) < FOLLOW_MS;
   const lead = facts?.lead === 'waiting' && hasServed ? undefined : facts?.lead;
-  if (lead !== record.rules.lead) Object.assign(record, { rules: { ...record.rules, lead }, snapshot: null });
+  const { service, rules, health } = record;
+  // Standbys that already serve are not taken away again.
+  const mayDefer =
+    health.standbys === null ||
+    (rules.defersStandbys === true && nowMs < health.standbys.sinceMs + rules.failOpen.windowMs + WITHDRAWAL_MS);
+  const defersStandbys = service.failBack?.connections === 'reset' && lead === 'normal' && hasServed && mayDefer;
+  if (lead !== rules.lead || defersStandbys !== rules.defersStandbys)
+    Object.assign(record, { rules: { ...rules, lead, defersStandbys }, snapshot: null });
 }
 
 function buildRules(service: ServiceConfig): ServiceRules {

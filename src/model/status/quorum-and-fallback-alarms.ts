@@ -30,9 +30,14 @@ export function formatPolicyAlarms(policy: PolicyState): string[] {
   return alarms;
 }
 
-export function formatStandbyAlarm({ name, standbys }: PolicyState): string[] {
+function formatStandbyAlarm({ name, standbys }: PolicyState): string[] {
   if (standbys?.since == null) return [];
-  const { since, failBackAt } = standbys;
+  const { since, failBackAt, waiting } = standbys;
+  if (failBackAt === null && waiting.length > 0)
+    return [
+      `service ${name} has too few realservers: its clients can fail here, and its standbys wait until this director ` +
+        'withdraws, because another director still uses the normal realservers (fail_back.connections: reset)',
+    ];
   const outlook =
     failBackAt === null
       ? ', because too few of its other realservers can serve'

@@ -55,8 +55,13 @@ export function listServiceChanges(
   return changes;
 }
 
+/** Before the fail-back begins, only deferred standbys can be waiting. */
+function usesStandbys({ standbys, waiting }: ServiceHealth): boolean {
+  return standbys !== null && (standbys.failBackMs !== null || waiting.size === 0);
+}
+
 const FALLBACKS = [
-  ['standbys', 'the standbys', ({ standbys }: ServiceHealth): boolean => standbys !== null],
+  ['standbys', 'the standbys', usesStandbys],
   ['sorry', 'the sorry server', ({ isSorryActive }: ServiceHealth): boolean => isSorryActive],
 ] as const;
 

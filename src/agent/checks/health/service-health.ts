@@ -79,6 +79,8 @@ export interface ServiceRules {
   /** Absent if the service has no standbys. */
   readonly failBackAfterMs?: number | undefined;
   readonly lead?: Lead | undefined;
+  /** Set while the standbys would be a second writer beside the normal realservers of a peer. */
+  readonly defersStandbys?: boolean;
   readonly allowsSuspects?: boolean;
 }
 
@@ -135,7 +137,7 @@ export function updateServiceHealth(
   // fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && servingQuorum === 'down' && canServe;
-  const { standbys, waiting } = takeTurns(before, rules, undrained, { isUp, isServing }, nowMs);
+  const { standbys, waiting } = takeTurns(before, rules, members, { isUp, isServing }, nowMs);
   const serving = isSorryActive ? [] : undrained.filter((member) => isServing(member) && !waiting.has(member.name));
   // Skip slow start for a realserver that stays in service despite failing checks (fail-open). The check is then
   // assumed to be at fault, so the realserver needs no time to warm up.
@@ -164,6 +166,10 @@ export function hasRole({ role = 'up' }: ServiceMember): boolean {
   return role === 'up';
 }
 
+export function isFailingNormal({ isStandby, weight, error, role }: ServiceMember): boolean {
+  return !isStandby && weight > 0 && (error !== null || role === 'down');
+}
+
 type MemberTest = (member: ServiceMember) => boolean;
 
 /**
@@ -177,12 +183,13 @@ function standbysSuffice({ quorum }: ServiceRules, members: readonly ServiceMemb
 
 function takeTurns(
   before: ServiceHealth,
-  { quorum, failBackAfterMs, failOpen, lead }: ServiceRules,
-  members: readonly ServiceMember[],
+  { quorum, failBackAfterMs, failOpen, lead, defersStandbys }: ServiceRules,
+  all: readonly ServiceMember[],
   { isUp, isServing }: { readonly isUp: MemberTest; readonly isServing: MemberTest },
   nowMs: number,
 ): Pick<ServiceHealth, 'standbys' | 'waiting'> {
   if (failBackAfterMs === undefined) return { standbys: null, waiting: NO_REALSERVERS };
+  const members = listEligible(all);
   // A director that joins a peer's wait has no connections on the normal realservers.
   const isInterim = ({ name, isStandby }: ServiceMember): boolean =>
     isStandby || (before.standbys !== null && before.servingSince.has(name));
@@ -200,8 +207,10 @@ function takeTurns(
     interimWeight: sumWeights(members.filter(isInterim), isUp).alive,
   };
   const standbys = updateStandbys(before.standbys, inputs, nowMs);
+  const isInReserve =
+    standbys === null || (defersStandbys && standbys.failBackMs === null && all.some(isFailingNormal));
   const waits = (member: ServiceMember): boolean =>
-    standbys === null ? member.isStandby === true : standbys.failBackMs !== null && !isInterim(member);
+    isInReserve ? member.isStandby === true : standbys.failBackMs !== null && !isInterim(member);
   return { standbys, waiting: new Set(members.filter((own) => isServing(own) && waits(own)).map(({ name }) => name)) };
 }
 

@@ -1,7 +1,14 @@
 /** Rates how well this director can serve one service, so that it can be compared with its peers. Does no I/O. */
 
 import { updateQuorum } from './quorum.ts';
-import { hasRole, listEligible, type ServiceHealth, type ServiceMember, type ServiceRules } from './service-health.ts';
+import {
+  hasRole,
+  isFailingNormal,
+  listEligible,
+  type ServiceHealth,
+  type ServiceMember,
+  type ServiceRules,
+} from './service-health.ts';
 
 export interface ServiceRating {
   /**
@@ -71,8 +78,4 @@ function describeFailure(eligible: readonly ServiceMember[], members: readonly S
   const normal = members.filter(({ isStandby }) => !isStandby);
   const denied = normal.some(hasRole) ? undefined : normal.find(({ roleError }) => roleError !== undefined);
   return denied === undefined ? null : `${denied.name} does not have the role: ${denied.roleError}`;
-}
-
-function isFailingNormal({ isStandby, weight, error, role }: ServiceMember): boolean {
-  return !isStandby && weight > 0 && (error !== null || role === 'down');
 }
