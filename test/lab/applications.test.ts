@@ -1,4 +1,5 @@
 /** Tests VIPs without services: Debian's HAProxy and Unbound on the directors, and an address that a provider routes. */
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -54,6 +55,10 @@ async function expectExit(code, ...args) {
   const result = await cli(...args);
   expect(result.exitCode, result.output).toBe(code);
   return result;
+}
+
+async function destroy() {
+  if (existsSync(join(folder, 'topology.yaml'))) await expectExit(0, 'destroy', '--yes');
 }
 
 async function deploy(sections, hosts = PAIR, sysctl = { 'net.ipv4.ip_nonlocal_bind': 1 }) {
@@ -191,7 +196,7 @@ describe('HAProxy', () => {
   };
 
   beforeAll(async () => {
-    await expectExit(0, 'destroy', '--yes');
+    await destroy();
     await onAll('sysctl -qw net.ipv4.ip_nonlocal_bind=1; systemctl --quiet enable haproxy', PAIR);
     await startProxy(PAIR);
     // Emulated machines cannot each start curl once a second, so Bash sends the request.
@@ -274,7 +279,7 @@ describe('a sync group without services', () => {
     );
 
   beforeAll(async () => {
-    await expectExit(0, 'destroy', '--yes');
+    await destroy();
     await startProxy(PAIR);
     const toDirector = (name) => ({
       dip: { eth1: getAddress(name, 'front'), eth2: getAddress(name, 'back') },
@@ -361,7 +366,7 @@ describe('an address that a provider routes', () => {
   let provider: ReturnType<typeof execa> | undefined;
 
   beforeAll(async () => {
-    await expectExit(0, 'destroy', '--yes');
+    await destroy();
     const program = join(import.meta.dirname, 'applications/provider-program.ts');
     const [file, ...args] = [...buildClientPrefix(lab().namespace), process.execPath, program, ROUTED_VIP, '8800'];
     provider = execa(file, args, { env: { API_TOKEN: TOKEN }, reject: false, stderr: 'inherit' });
@@ -469,7 +474,7 @@ Promise.all(Array.from({ length: 40 }, ask)).then((all) => console.log([...new S
 
   it('has a route only while it runs', LONG, async () => {
     printEventsOnFailure();
-    await expectExit(0, 'destroy', '--yes');
+    await destroy();
     for (const host of DIRECTORS) {
       const config = `server:\n  interface: ${DNS_VIP}\n  ip-freebind: yes\n  access-control: 10.77.0.0/16 allow\n  local-zone: "." static\n  local-data: 'who.test. TXT "${host}"'\n`;
       await install(host, '/etc/unbound/unbound.conf', config);

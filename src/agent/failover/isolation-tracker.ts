@@ -65,7 +65,7 @@ export class IsolationTracker {
   }
 
   async #resolve(addresses: readonly Address[], { resolveMacs }: LinkSigns): Promise<void> {
-    const macs = await resolveMacs(addresses).catch(() => undefined);
+    const macs = await resolveMacs(addresses, true).catch(() => undefined);
     this.#unresolved = new Set(addresses.filter((address) => macs?.has(address) === false));
   }
 }

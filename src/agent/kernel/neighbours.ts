@@ -9,27 +9,61 @@ import { decodeDump, NetlinkSocket } from './netlink-socket.ts';
 import type { Rawio } from './rawio.ts';
 
 /**
- * Returns the MAC address of each of these addresses that is on-link and answers.
+ * Returns the MAC address of each of these addresses that is on-link.
+ * @param needsAnswer - leaves out a host that is heard, but does not hear this one. Call about once a second.
  * @throws KernelError
  */
-export type ResolveMacs = (addresses: readonly Address[]) => Promise<ReadonlyMap<Address, string>>;
+export type ResolveMacs = (
+  addresses: readonly Address[],
+  needsAnswer?: boolean,
+) => Promise<ReadonlyMap<Address, string>>;
 
 /** The discard service (RFC 863). The datagram only has to make the kernel resolve its destination. */
 const DISCARD_PORT = 9;
 const RETRIES = 3;
 const RETRY_MS = 100;
+/** By default, the kernel gives up after three probes, one each second. */
+const PROBING_MS = 3_000;
+
+/** Since when the kernel has asked a host in vain, and when that was last read. */
+export type Unanswered = ReadonlyMap<Address, { readonly sinceMs: number; readonly readMs: number }>;
+
+/** Only a confirmation counts as an answer, because each ARP request from a host makes its failed entry stale again. */
+export function trackUnanswered(
+  before: Unanswered,
+  states: readonly (readonly [Address, Neighbour['state'] | undefined])[],
+  nowMs: number,
+): Unanswered {
+  return new Map(
+    states.flatMap(([address, state]) => {
+      const last = before.get(address);
+      const sinceMs = last !== undefined && nowMs - last.readMs < PROBING_MS ? last.sinceMs : undefined;
+      const isAsked = state === undefined || state === 'probe' || (state !== 'confirmed' && sinceMs !== undefined);
+      return isAsked ? [[address, { sinceMs: sinceMs ?? nowMs, readMs: nowMs }]] : [];
+    }),
+  );
+}
 
 export function createMacResolver(rawio: Rawio): ResolveMacs {
   let socket: NetlinkSocket | undefined;
-  return async (addresses) => {
+  let unanswered: Unanswered = new Map();
+  return async (addresses, needsAnswer) => {
     socket ??= new NetlinkSocket(rawio, NETLINK_ROUTE);
     let known = readNeighbours(socket, addresses);
-    await Promise.all(addresses.filter((address) => known.get(address)?.isStale ?? true).map(sendEmptyDatagram));
+    await Promise.all(
+      addresses.filter((address) => (known.get(address)?.state ?? 'stale') === 'stale').map(sendEmptyDatagram),
+    );
     for (let retry = 0; retry < RETRIES && addresses.some((address) => !known.has(address)); retry++) {
       await pause(RETRY_MS);
       known = readNeighbours(socket, addresses);
     }
-    return new Map([...known].map(([address, { mac }]) => [address, mac]));
+    const macs = new Map([...known].map(([address, { mac }]) => [address, mac]));
+    if (!needsAnswer) return macs;
+    const nowMs = performance.now();
+    const states = addresses.map((address) => [address, known.get(address)?.state] as const);
+    unanswered = trackUnanswered(unanswered, states, nowMs);
+    for (const [address, { sinceMs }] of unanswered) if (nowMs - sinceMs >= PROBING_MS) macs.delete(address);
+    return macs;
   };
 }
 

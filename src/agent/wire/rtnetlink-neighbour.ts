@@ -7,16 +7,17 @@ import { decodeBuffer } from './wrap-decoder-errors.ts';
 export const RTM_GETNEIGH: number = MessageType.GETNEIGH;
 
 const MAC_BYTES = 6;
+const UNCONFIRMED_STATES = ['stale', 'delay', 'probe'] as const;
 
 export interface Neighbour {
   readonly address: Address;
   readonly mac: string;
   readonly interfaceIndex: number;
   /**
-   * True if the entry is in the state NUD_STALE: the MAC address has not been confirmed recently. The kernel verifies
-   * the MAC address after it next sends a packet to this neighbour.
+   * A `stale` MAC address has not been confirmed recently. The next packet to it starts a `delay`, and then the kernel
+   * sends a `probe`.
    */
-  readonly isStale: boolean;
+  readonly state: 'confirmed' | (typeof UNCONFIRMED_STATES)[number];
 }
 
 export function encodeNeighbourDump(): Uint8Array {
@@ -36,6 +37,6 @@ export function decodeNeighbour(payload: Uint8Array): Neighbour | undefined {
     address: addressFromBytes(dst),
     mac: formatMac(lladdr),
     interfaceIndex: data.ifindex ?? 0,
-    isStale: data.state?.stale === true,
+    state: UNCONFIRMED_STATES.find((state) => data.state?.[state]) ?? 'confirmed',
   };
 }
