@@ -20,6 +20,8 @@ export class Network {
   /** The ARP cache of the router and the realservers: the director for each VIP. */
   readonly arp = new Map();
   readonly directors = [];
+  /** If set, collects a function that delivers each peer sync message that a cut has stopped. */
+  held?: (() => void)[];
   readonly #time: VirtualTime;
   readonly #random;
   readonly #sockets = new Set();
@@ -63,14 +65,21 @@ export class Network {
   #transmit(sender, protocol, segment, isAddressed, deliver, source?) {
     for (const socket of this.#sockets) {
       if (socket.protocol !== protocol || socket.segment !== segment || socket.director === sender) continue;
-      if (!isAddressed(socket) || !this.passes(sender.name, socket.director.name, segment, protocol)) continue;
-      let delayMs = LATENCY_MS;
-      for (const { loss, delayMs: mostMs } of this.disturbances)
-        delayMs += this.#random() < loss ? Infinity : this.#random() * mostMs;
+      if (!isAddressed(socket)) continue;
+      const passes = this.passes(sender.name, socket.director.name, segment, protocol);
+      if (!passes && protocol === 'peer-sync') this.held?.push(() => deliver(socket));
+      const delayMs = passes ? this.#drawDelayMs() : Infinity;
       if (delayMs === Infinity) continue;
       socket.director.receive(segment, source, socket.address ?? socket.addresses?.[0]);
       socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
     }
+  }
+
+  #drawDelayMs() {
+    let delayMs = LATENCY_MS;
+    for (const { loss, delayMs: mostMs } of this.disturbances)
+      delayMs += this.#random() < loss ? Infinity : this.#random() * mostMs;
+    return delayMs;
   }
 
   #openVrrp(director, open, { interface: segment, source, transport, group, sendsOnly }, { onPacket }) {

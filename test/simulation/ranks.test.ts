@@ -254,3 +254,21 @@ it.each([
     /lb1 does not \w+, because the checks of service api fail here, but .* on lb2; .*that ends/,
   );
 });
+
+// The kernel keeps the packets for a neighbour that does not answer ARP for 3 s, and sends them when it does.
+it('leaves the role with the successor if old messages arrive first after a repair', async () => {
+  const cluster = await startCluster(PROXIES);
+  const { network } = cluster;
+  network.held = [];
+  network.cuts.add(({ to }) => to === 'lb1');
+  for (let step = 0; step < 300 && describeHolders(cluster) === 'lb1'; step++) await cluster.run(0.1);
+  await cluster.run(0.5);
+  expect(describeHolders(cluster)).toBe('lb1 lb2');
+  network.cuts.clear();
+  for (const deliver of network.held.slice(-4)) {
+    deliver();
+    await cluster.run(0.03);
+  }
+  await cluster.run(10);
+  expect(describeHolders(cluster)).toBe('lb2');
+});

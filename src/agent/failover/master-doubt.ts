@@ -10,11 +10,16 @@ import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { type ClientActivity, trackClients } from './client-activity.ts';
 import type { Observation } from './isolation-signs.ts';
 
+/** A repaired port first receives the old messages that have waited for its ARP reply. */
+const BACKLOG_MS = 250;
+
 /** What a MASTER has seen since it came into doubt. */
 export interface Watch extends ClientActivity {
   readonly sinceMs: number;
   /** When the doubt last had a reason. */
   readonly renewedMs: number;
+  /** Since when a peer is heard, or Infinity. */
+  readonly contactMs: number;
 }
 
 /** A lower priority is safe only if all routers follow the same rule. */
@@ -40,13 +45,19 @@ export function watchMaster(
   const isStarting = nowMs - (peers.startedMs ?? nowMs) < CONTACT_TIMEOUT_MS;
   // A restart of the agent does not give a MASTER its priority back.
   const resumes = isStarting && reports.some(({ loweredPriority }) => loweredPriority !== undefined);
+  const { contactMs, hearsAll } = trackContact(observation, before);
   const isClaimed = isContested(peers.all, group, observation);
-  if (!isClaimed && (peersInContact === 'all' || (isStarting && !resumes))) return undefined;
+  if (!isClaimed && (hearsAll || (isStarting && !resumes))) return undefined;
   if (before === undefined && !resumes && mayLoseToKeepalived(peers.all, group)) return undefined;
   const sinceMs = before?.sinceMs ?? (resumes ? nowMs - PEER_TIMEOUT_MS - graceMs : nowMs);
   const renewedMs = isClaimed || peersInContact === 'none' ? nowMs : (before?.renewedMs ?? Number.NEGATIVE_INFINITY);
   const activity = trackClients(group, observation, sinceMs, before);
-  return activity && { ...activity, sinceMs, renewedMs };
+  return activity && { ...activity, sinceMs, renewedMs, contactMs };
+}
+
+function trackContact({ peersInContact, nowMs }: Observation, before: Watch | undefined) {
+  const contactMs = peersInContact === 'none' ? Infinity : Math.min(nowMs, before?.contactMs ?? 0);
+  return { contactMs, hearsAll: peersInContact === 'all' && nowMs - contactMs >= BACKLOG_MS };
 }
 
 /** During a migration, a peer that has never been heard runs keepalived. Its preemption would end a proxy's connections. */
