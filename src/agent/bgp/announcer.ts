@@ -138,7 +138,7 @@ export class Announcer {
     const stored = this.#stored;
     this.#stored = null;
     this.#cancelTick();
-    this.#files.stop();
+    this.#files.configure([]);
     this.#monitor.configure([]);
     if (stored === null) return;
     const isFlushed = isPermanent && stored.config.ipvs.onStop === 'flush';

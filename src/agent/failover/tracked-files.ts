@@ -71,10 +71,6 @@ export class TrackedFiles {
     return this.#watched.get(path)?.problem ?? null;
   }
 
-  stop(): void {
-    this.configure([]);
-  }
-
   #schedulePoll(): void {
     this.#cancelTimer();
     if (this.#watched.size === 0) return;
@@ -132,22 +128,17 @@ export class TrackedFiles {
     watched.folder = undefined;
   }
 
-  #updateState(watched: WatchedFile, found: FileStatus): void {
+  #updateState(watched: WatchedFile, { state, problem }: FileStatus): void {
     const { journal, onChange } = this.#options;
     const { path, state: before } = watched;
     const fields = { file: path };
-    if (found.problem !== null && found.problem !== watched.problem)
-      journal.log(
-        'warning',
-        'tracker.file_check_failed',
-        `cannot check tracked file ${path}: ${found.problem}`,
-        fields,
-      );
-    watched.problem = found.problem;
+    if (problem !== null && problem !== watched.problem)
+      journal.log('warning', 'tracker.file_check_failed', `cannot check tracked file ${path}: ${problem}`, fields);
+    watched.problem = problem;
     // Keep the previous state if stat failed.
-    if (found.state === null || found.state === before) return;
-    watched.state = found.state;
-    if (found.state === 'down')
+    if (state === null || state === before) return;
+    watched.state = state;
+    if (state === 'down')
       journal.log('warning', 'tracker.file_down', `tracked file ${path} exists, so its tracker is down`, fields);
     else if (before === 'down')
       journal.log('notice', 'tracker.file_up', `tracked file ${path} was removed, so its tracker is up`, fields);

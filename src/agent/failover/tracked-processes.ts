@@ -64,10 +64,6 @@ export class TrackedProcesses {
     return watched?.readError ?? (watched?.state === 'down' ? describeCount(watched) : null);
   }
 
-  stop(): void {
-    this.configure([]);
-  }
-
   async #poll(): Promise<void> {
     this.#cancelTimer();
     if (this.#isPolling) return;

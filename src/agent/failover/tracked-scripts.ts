@@ -79,10 +79,6 @@ export class TrackedScripts {
     return this.#watched.get(name)?.problem ?? null;
   }
 
-  stop(): void {
-    this.configure([]);
-  }
-
   async #run(watched: WatchedScript): Promise<void> {
     const { clock, run } = this.#options;
     const { script, aborter } = watched;

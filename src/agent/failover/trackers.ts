@@ -110,9 +110,7 @@ export class Trackers {
   }
 
   stop(): void {
-    this.#scripts.stop();
-    this.#files.stop();
-    this.#processes.stop();
+    for (const trackers of [this.#scripts, this.#files, this.#processes]) trackers.configure([]);
   }
 
   publish(): void {
@@ -126,9 +124,8 @@ export class Trackers {
   }
 
   #getServiceHealth(): Record<string, HealthStatus> {
-    const { services } = this.#tracked;
+    const [{ services }, { prober }] = [this.#tracked, this.#options];
     if (services.length === 0) return {};
-    const { prober } = this.#options;
     const destinations = Map.groupBy(prober.plan.destinations, ({ service }) => service);
     const getHealth = (service: ServiceConfig): HealthStatus =>
       evaluateTrackedService(service, destinations.get(service.name) ?? [], (probes) =>

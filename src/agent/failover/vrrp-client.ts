@@ -13,34 +13,38 @@ const PULSE_MS = 1_000;
 /** The VRRP process normally replies within one iteration of its event loop, or after it has flushed a recording. */
 const REPLY_TIMEOUT_MS = 3_000;
 
+type Message<Type> = Extract<FromVrrp, { type: Type }>;
+
 export interface VrrpClientOptions {
   /** Starts a connection to the VRRP process. The stream emits `connect` when it is open. */
   readonly connectVrrp: () => Duplex;
   readonly clock: Clock;
   readonly onConnect: () => void;
-  readonly onTransition: (transition: Extract<FromVrrp, { type: 'transition' }>) => void;
+  readonly onTransition: (transition: Message<'transition'>) => void;
   /** Called with the first report on a new connection. Later changes arrive through {@link onTransition}. */
   readonly onFirstReport: (instances: readonly InstanceReport[]) => void;
-  readonly onRelay: (relay: Extract<FromVrrp, { type: 'relay' }>) => void;
-  readonly onHandOver: (handOver: Extract<FromVrrp, { type: 'hand-over' }>) => void;
-  readonly onLowerPriority: (event: Extract<FromVrrp, { type: 'lower-priority' }>) => void;
+  readonly onRelay: (relay: Message<'relay'>) => void;
+  readonly onHandOver: (handOver: Message<'hand-over'>) => void;
+  readonly onLowerPriority: (event: Message<'lower-priority'>) => void;
   readonly onReport: (instances: readonly InstanceReport[]) => void;
   readonly onAlive: (alive: boolean) => void;
 }
 
-export type Recording = Extract<FromVrrp, { type: 'recording' }>;
+export type Recording = Message<'recording'>;
 
 export class VrrpClient {
+  isConnected = false;
+  /** It is kept after the VRRP process dies. */
+  report: FullReport | undefined;
+  /** Why the VRRP process has rejected the active configuration. */
+  configError: string | null = null;
   reported: { readonly atMs: number; readonly wallMs: number } | null = null;
   readonly #options: VrrpClientOptions;
   /** The last published message of each type on this connection, as JSON. */
   readonly #published = new Map<ToVrrp['type'], string>();
   #socket: Duplex | undefined;
-  #isConnected = false;
   #hasFirstReport = false;
   #wasAlive = false;
-  #report: FullReport | undefined;
-  #configError: string | null = null;
   #connectedMs = 0;
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: () => void = () => {};
@@ -73,26 +77,12 @@ export class VrrpClient {
     return Math.min(this.#options.clock.now(), this.#nextPulseMs);
   }
 
-  get isConnected(): boolean {
-    return this.#isConnected;
-  }
-
   get isAlive(): boolean {
-    return this.#isConnected && this.#listenedUntilMs - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
-  }
-
-  /** It is kept after the VRRP process dies. */
-  get report(): FullReport | undefined {
-    return this.#report;
-  }
-
-  /** Why the VRRP process rejected the active configuration, or null if there was no rejection. */
-  get configError(): string | null {
-    return this.#configError;
+    return this.isConnected && this.#listenedUntilMs - this.#lastReceivedMs < LIVENESS_TIMEOUT_MS;
   }
 
   get instances(): readonly InstanceReport[] {
-    return this.#report?.instances ?? [];
+    return this.report?.instances ?? [];
   }
 
   /** Sends a message that replaces the last one of its type, if it differs. Publish it again after `onConnect`. */
@@ -103,7 +93,7 @@ export class VrrpClient {
 
   /** @returns false if the client is not connected */
   send(message: ToVrrp): boolean {
-    if (!this.#isConnected) return false;
+    if (!this.isConnected) return false;
     this.#socket?.write(`${JSON.stringify(message)}\n`);
     return true;
   }
@@ -118,7 +108,7 @@ export class VrrpClient {
     return this.#ask({ type: 'record', on }, 'recording');
   }
 
-  #ask<Type extends FromVrrp['type']>(message: ToVrrp, type: Type): Promise<Extract<FromVrrp, { type: Type }> | null> {
+  #ask<Type extends FromVrrp['type']>(message: ToVrrp, type: Type): Promise<Message<Type> | null> {
     this.#waiting.get(type)?.(null);
     if (!this.send(message)) return Promise.resolve(null);
     const { clock } = this.#options;
@@ -127,7 +117,7 @@ export class VrrpClient {
       this.#waiting.set(type, (reply) => {
         this.#waiting.delete(type);
         cancel();
-        resolve(reply as Extract<FromVrrp, { type: Type }> | null);
+        resolve(reply as Message<Type> | null);
       });
     });
   }
@@ -135,7 +125,7 @@ export class VrrpClient {
   /** Drops the connection if the VRRP process has stopped sending messages. Call this periodically. */
   checkLiveness(): void {
     const silentMs = this.#listenedUntilMs - Math.max(this.#lastReceivedMs, this.#connectedMs);
-    if (this.#isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
+    if (this.isConnected && silentMs >= LIVENESS_TIMEOUT_MS) this.#socket?.destroy();
     this.#reportLiveness();
   }
 
@@ -151,7 +141,7 @@ export class VrrpClient {
     this.#socket = socket;
     socket.setEncoding('utf8');
     socket.on('connect', () => {
-      this.#isConnected = true;
+      this.isConnected = true;
       this.#hasFirstReport = false;
       this.#connectedMs = this.#options.clock.now();
       this.#lastReceivedMs = Number.NEGATIVE_INFINITY;
@@ -165,7 +155,7 @@ export class VrrpClient {
   }
 
   #onClose(): void {
-    this.#isConnected = false;
+    this.isConnected = false;
     for (const resolve of this.#waiting.values()) resolve(null);
     if (this.#isStopped) return;
     this.#reportLiveness();
@@ -178,9 +168,8 @@ export class VrrpClient {
     if (message === undefined) return;
     this.#lastReceivedMs = this.#options.clock.now();
     if (message.type === 'report') this.#handleReport(message);
-    if (message.type === 'changes' && this.#report !== undefined)
-      this.#handleReport(applyChanges(this.#report, message));
-    if (message.type === 'configured') this.#configError = message.error;
+    if (message.type === 'changes' && this.report !== undefined) this.#handleReport(applyChanges(this.report, message));
+    if (message.type === 'configured') this.configError = message.error;
     this.#waiting.get(message.type)?.(message);
     if (message.type === 'transition') this.#options.onTransition(message);
     if (message.type === 'relay') this.#options.onRelay(message);
@@ -191,7 +180,7 @@ export class VrrpClient {
 
   #handleReport(report: FullReport): void {
     const { clock } = this.#options;
-    this.#report = report;
+    this.report = report;
     this.reported = { atMs: clock.now(), wallMs: clock.wall() };
     if (report.offersChanges) this.send({ type: 'send-changes' });
     this.#options.onReport(report.instances);
@@ -201,10 +190,9 @@ export class VrrpClient {
   }
 
   #reportLiveness(): void {
-    const { isAlive } = this;
-    if (isAlive === this.#wasAlive) return;
-    this.#wasAlive = isAlive;
-    this.#options.onAlive(isAlive);
+    if (this.isAlive === this.#wasAlive) return;
+    this.#wasAlive = !this.#wasAlive;
+    this.#options.onAlive(this.#wasAlive);
   }
 }
 

@@ -29,7 +29,7 @@ beforeEach(() => {
   files = new TrackedFiles(createRuntime({ clock, journal, onChange }));
 });
 afterEach(() => {
-  files.stop();
+  files.configure([]);
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -116,7 +116,7 @@ describe('a tracked file', () => {
     writeFileSync(two, '');
     await waitForState(two, 'down');
     expect(lines.join('')).not.toContain(one);
-    files.stop();
+    files.configure([]);
     expect(files.states()).toEqual({});
     expect(clock.nextAtMs()).toBeUndefined();
   });

@@ -34,7 +34,7 @@ function track(...trackers) {
   const messages: string[] = [];
   const journal = { log: (_level, _code, message) => void messages.push(message) };
   const tracked = new TrackedProcesses({ clock: systemClock, journal, processTable, onChange: () => {} });
-  onTestFinished(() => tracked.stop());
+  onTestFinished(() => tracked.configure([]));
   const defaults = { name: NAME, quorum: 1, delayMs: 0, forkDelayMs: 0, weight: 0, reverse: false };
   tracked.configure(trackers.map((settings) => ({ ...defaults, ...settings })));
   const listStates = () => Object.values(tracked.states());

@@ -86,7 +86,7 @@ it('keeps unchanged scripts running, stops removed ones and restarts changed one
   expect(runs[3]!.signal.aborted).toBe(true);
   expect(runs).toHaveLength(5);
   expect(scripts.states()).toEqual({ nginx: 'unknown' });
-  scripts.stop();
+  scripts.configure([]);
   expect(runs[4]!.signal.aborted).toBe(true);
 });
 
