@@ -40,6 +40,7 @@ const SHARED_FILES = [
 ];
 const CACHE_FOLDER = 'controller/cache-folder.ts';
 const STATE_FOLDER = 'controller/state-folder.ts';
+const SYSTEM = 'controller/system.ts';
 const TEXT_FILE = 'controller/read-text-file.ts';
 
 const WIRE = 'agent/wire';
@@ -70,6 +71,7 @@ const CLUSTER = 'controller/cluster';
 const PLAYBOOK = 'controller/playbook';
 const OUTPUT = 'controller/output';
 const BELOW_CLUSTER = [
+  SYSTEM,
   CACHE_FOLDER,
   STATE_FOLDER,
   TEXT_FILE,
@@ -125,19 +127,20 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   },
 
   [CACHE_FOLDER]: { imports: [], io: true },
-  [STATE_FOLDER]: { imports: [], io: true },
+  [SYSTEM]: { imports: [`${SSH}(types)`, `${CLUSTER}(types)`], io: true },
+  [STATE_FOLDER]: { imports: [SYSTEM], io: true },
   [TEXT_FILE]: { imports: [CONFIG], io: true },
   [DESIRED]: { imports: [CONFIG] },
   [FACTS]: { imports: [STATUS, SHELL] },
   [OPERATIONS]: { imports: [DESIRED, SHELL, `${FACTS}(types)`] },
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL, TEXT_FILE], io: true, packages: ['ssh2'] },
-  [AGENT_CLIENT]: { imports: [STATUS, SHELL], io: true },
+  [AGENT_CLIENT]: { imports: [STATUS, SHELL, SYSTEM], io: true },
   'controller/convert': { imports: [CONFIG, `${FACTS}(types)`], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['execa', 'yaml', 'zod'] },
   [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },
-  [OUTPUT]: { imports: [STATUS, STATE_FOLDER], io: true },
+  [OUTPUT]: { imports: [STATUS, STATE_FOLDER, SYSTEM], io: true },
   'controller/commands': {
     imports: [...BELOW_CLUSTER, SSH, CLUSTER, PLAYBOOK, OUTPUT, 'controller/convert', 'controller/tui', 'vm-lab'],
     io: true,

@@ -22,11 +22,7 @@ export interface ControlSocket {
   close(): Promise<void>;
 }
 
-/**
- * Starts the API server on the Unix socket at `path`.
- * @throws if the socket cannot be created
- */
-export async function startControlServer(path: string, agent: Supervisor): Promise<ControlSocket> {
+export function createControlServer(agent: Supervisor): Server {
   const server = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000, keepAlive: false },
     (request, response) => {
@@ -42,6 +38,15 @@ export async function startControlServer(path: string, agent: Supervisor): Promi
     if (socket.writable) socket.end(`HTTP/1.1 400 Bad Request\r\n${ERROR_HEADERS}\r\n${JSON.stringify(body)}\n`);
     else socket.destroy();
   });
+  return server;
+}
+
+/**
+ * Starts the API server on the Unix socket at `path`.
+ * @throws if the socket cannot be created
+ */
+export async function startControlServer(path: string, agent: Supervisor): Promise<ControlSocket> {
+  const server = createControlServer(agent);
   rmSync(path, { force: true });
   await listenPrivately(server, path);
   return {

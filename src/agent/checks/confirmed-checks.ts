@@ -60,10 +60,10 @@ export class ConfirmedChecks {
     for (const [service, previous] of this.#watched) {
       const sinceMs = this.#findQuorumStart(service, previous);
       if (sinceMs === undefined) continue;
-      // A right check would pass now too, so only a newer failure counts.
+      // A right check would pass now too, so only a newer failure counts. A check that is coming up has none.
       const outdated = policies.listProbeKeys(service.name).filter((key) => {
-        const { verdict, ranMs = Number.NEGATIVE_INFINITY } = active.getState(key) ?? {};
-        return verdict !== 'up' && ranMs < sinceMs;
+        const { verdict, contraryResults = 0, ranMs = Number.NEGATIVE_INFINITY } = active.getState(key) ?? {};
+        return verdict !== 'up' && (ranMs < sinceMs || contraryResults > 0);
       });
       if (outdated.length === 0) this.#serving.add(service.name);
       else active.runEarly(outdated);

@@ -85,7 +85,9 @@ export function buildInitialStates(
     const id = toRealserverKey(service, realserver);
     const [weight, previous] = [weights.get(id), getPrevious?.(service, realserver)];
     const { ordinary, roles } = splitRoleProbes(plan, probes);
-    const inferred = inferFromWeight(weight, getMissingMs(service), reserves.has(id));
+    // A realserver that joins again while its connections are still ending has no weight either.
+    const isJoining = getPrevious !== null && previous === undefined;
+    const inferred = inferFromWeight(weight, getMissingMs(service), isJoining || reserves.has(id));
     const initial = inferFromPrevious(previous, weight) ?? inferred;
     if (initial === undefined) continue;
     // Fail-open keeps no realserver whose `file` check fails.
@@ -145,14 +147,15 @@ function inferFromPrevious(
  * Infers the initial probe state from the realserver's weight in the IPVS table.
  * @param missingMs - the downtime to assume if the realserver is missing from the table. It equals the time after which
  * a failed realserver is removed (`on_fail`). If null, a missing realserver is treated as new.
+ * @param mayBeIdle - whether it would have no weight even if it were healthy
  */
 function inferFromWeight(
   weight: KernelWeight,
   missingMs: number | null,
-  isReserve: boolean,
+  mayBeIdle: boolean,
 ): InitialProbeState | undefined {
   if (typeof weight === 'number' && weight > 0) return { verdict: 'up', weight, forMs: 0 };
-  if (weight === undefined || isReserve) return undefined;
+  if (weight === undefined || mayBeIdle) return undefined;
   if (weight === 0) return { verdict: 'down', weight, forMs: 0 };
   return missingMs === null ? undefined : { verdict: 'down', weight: null, forMs: missingMs, wasRemoved: true };
 }

@@ -87,12 +87,12 @@ export class HoldManager {
     return { requested: this.#getActiveHolds(), joining: this.#joinHolds.vrrpHolds };
   }
 
+  /** Includes a hold that has no effect while no peer is MASTER, because it takes effect again after a failover. */
   get states(): HoldState[] {
     const wallMs = this.#options.clock.wall();
-    const requested = this.#getActiveHolds().map((hold) => ({
-      ...hold,
-      until: hold.until <= wallMs ? null : hold.until,
-    }));
+    const requested = this.#holds
+      .filter((hold) => !this.#isExpired(hold))
+      .map((hold) => ({ ...hold, until: hold.until <= wallMs ? null : hold.until }));
     return [...requested, ...this.#joinHolds.states];
   }
 

@@ -2,6 +2,7 @@
  * Limits the connect time for urgent commands: once the first host has connected, the others get only a short grace
  * period. Otherwise a powered-off host would delay the command for the full handshake timeout.
  */
+import { getSystem } from '../system.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import type { PoolSource } from './director-pool.ts';
 
@@ -26,13 +27,13 @@ export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Conne
     const deadlineAbort = new AbortController();
     const signal =
       options.signal === undefined ? deadlineAbort.signal : AbortSignal.any([options.signal, deadlineAbort.signal]);
-    let timer: NodeJS.Timeout | undefined;
+    let cancelTimer = (): void => {};
     let isPending = true;
     const deadline = first.promise.then(
       () =>
         new Promise<never>((_resolve, reject) => {
           if (!isPending) return;
-          timer = setTimeout(() => reject(new ConnectDeadlineError(host.name, graceMs)), graceMs);
+          cancelTimer = getSystem().setTimer(graceMs, () => reject(new ConnectDeadlineError(host.name, graceMs)));
         }),
     );
     try {
@@ -49,7 +50,7 @@ export function withConnectDeadline(connect: Connect, graceMs = GRACE_MS): Conne
       throw error;
     } finally {
       isPending = false;
-      clearTimeout(timer);
+      cancelTimer();
     }
   };
 }

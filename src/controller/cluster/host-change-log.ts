@@ -3,8 +3,10 @@
  * are made, so the log shows what was in progress after a power failure. A failure to write the log does not stop the
  * changes. Does no I/O.
  */
+
 import { toSingleLine } from '../../model/single-line-text.ts';
 import type { Change } from '../host/operations/host-operation-interface.ts';
+import { getSystem } from '../system.ts';
 import { quote } from '../transport/shell/quote.ts';
 import type { Step } from '../transport/shell/script-step-types.ts';
 
@@ -17,7 +19,11 @@ const MAX_LOG_BYTES = 1_048_576;
  * Builds the shell commands that append the changes to the log file on the host.
  * @param signature - who makes the changes and why, such as `ops@desk: apply of shop`
  */
-export function buildLogSteps(signature: string, changes: readonly Change[], now = new Date()): Step[] {
+export function buildLogSteps(
+  signature: string,
+  changes: readonly Change[],
+  now = new Date(getSystem().wall()),
+): Step[] {
   if (changes.length === 0) return [];
   const at = `${now.toISOString().slice(0, 19)}Z`;
   const lines = changes.map(({ sign, what, why }) => toSingleLine(`${at} ${signature}: ${sign} ${what} (${why})`));

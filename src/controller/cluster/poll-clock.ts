@@ -1,5 +1,5 @@
 /** Polls with a deadline on a monotonic clock. Tests replace the clock to avoid real delays. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { getSystem } from '../system.ts';
 
 export interface PollClock {
   /** Monotonic time in ms. */
@@ -9,9 +9,29 @@ export interface PollClock {
 }
 
 export const SYSTEM_POLL_CLOCK: PollClock = {
-  now: () => performance.now(),
-  pause: (ms, signal) => pause(ms, undefined, { signal }).catch(() => undefined),
+  now: () => getSystem().now(),
+  pause: (ms, signal) =>
+    new Promise((resolve) => {
+      const end = (): void => {
+        cancel();
+        signal?.removeEventListener('abort', end);
+        resolve();
+      };
+      const cancel = getSystem().setTimer(ms, end);
+      signal?.addEventListener('abort', end);
+      if (signal?.aborted) end();
+    }),
 };
+
+/** @returns a function that ends the repetition */
+export function repeatEvery(ms: number, work: () => void): () => void {
+  const run = (): void => {
+    cancel = getSystem().setTimer(ms, run);
+    work();
+  };
+  let cancel = getSystem().setTimer(ms, run);
+  return () => cancel();
+}
 
 export interface Poll<Value> {
   readonly time?: PollClock | undefined;
@@ -43,10 +63,7 @@ export async function pollUntil<Value>(poll: Poll<Value>): Promise<Value> {
 
 /** Returns the result of `work`, or that of `onLate` if it takes longer than `ms`. The work goes on. */
 export async function orLate<Value>(work: Promise<Value>, ms: number, onLate: () => Value): Promise<Value> {
-  const done = new AbortController();
-  try {
-    return await Promise.race([work, pause(ms, undefined, done).then(onLate)]);
-  } finally {
-    done.abort();
-  }
+  const late = Promise.withResolvers<void>();
+  const cancel = getSystem().setTimer(ms, late.resolve);
+  return Promise.race([work, late.promise.then(onLate)]).finally(cancel);
 }

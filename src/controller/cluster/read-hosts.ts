@@ -4,6 +4,7 @@ import type { DesiredHost } from '../host/desired/desired-host.ts';
 import type { Digest } from '../host/desired/managed-file.ts';
 import { buildFactSteps, type HostFacts, parseFacts } from '../host/facts/host-facts.ts';
 import { buildHostQuery } from '../host/operations/required-host-facts.ts';
+import { getSystem } from '../system.ts';
 import { extractErrorCause } from '../transport/shell/error-cause.ts';
 import type { ScriptResult, Step } from '../transport/shell/script-step-types.ts';
 import type { Connect, Connection, HostConnection } from '../transport/ssh/connection.ts';
@@ -58,9 +59,9 @@ async function readHost(
     const steps = buildReadSteps(target.wanted, await release);
     const { host, director } = target.wanted;
     const recordsRead = director && recordsDigest && prepareRecordsRead(host, connection, recordsDigest);
-    const from = Date.now();
+    const from = getSystem().wall();
     const result = await connection.runScript([...steps, ...(recordsRead?.steps ?? [])], signal ? { signal } : {});
-    const queriedMs = { from, until: Date.now() };
+    const queriedMs = { from, until: getSystem().wall() };
     const facts = parseHostFacts(target, result);
     const records = recordsRead?.parse(result.steps.slice(steps.length).map(({ stdout }) => stdout));
     return { target, connection, facts, queriedMs, ...(records && { records }) };
@@ -79,9 +80,9 @@ export async function rereadHosts(snapshots: readonly HostSnapshot[], release: s
     snapshots.map(async (snapshot) => {
       if ('failure' in snapshot) return snapshot;
       const { target, connection } = snapshot;
-      const from = Date.now();
+      const from = getSystem().wall();
       const facts = parseHostFacts(target, await connection.runScript(buildReadSteps(target.wanted, release)));
-      return { target, connection, facts, queriedMs: { from, until: Date.now() } };
+      return { target, connection, facts, queriedMs: { from, until: getSystem().wall() } };
     }),
   );
 }

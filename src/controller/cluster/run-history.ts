@@ -7,6 +7,7 @@ import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from '
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getStateFolder } from '../state-folder.ts';
+import { getSystem } from '../system.ts';
 import type { RunEvent } from './progress-event.ts';
 
 const MAX_HISTORY_FILES = 200;
@@ -33,7 +34,7 @@ export interface RunHistoryWriter {
 }
 
 /** Returns the history folder, under the state directory of the XDG Base Directory Specification. */
-export function getRunHistoryFolder(env: Readonly<Record<string, string | undefined>> = process.env): string {
+export function getRunHistoryFolder(env: Readonly<Record<string, string | undefined>> = getSystem().env): string {
   return join(getStateFolder(env), 'runs');
 }
 

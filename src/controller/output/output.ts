@@ -3,6 +3,7 @@
  * streams. All messages go to stderr, so they never mix with piped data. If the reader closes the pipe (`| head`),
  * printing stops but the command continues.
  */
+import { type ControllerSystem, getSystem, type Sink } from '../system.ts';
 import { escapeControlChars } from './escape-control-characters.ts';
 import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
 
@@ -14,15 +15,6 @@ export interface GlobalOptions {
   /** The number of -v flags. */
   readonly verbose?: number | undefined;
   readonly quiet?: boolean | undefined;
-}
-
-/** The subset of the process.stdout and process.stderr interface that this module uses. */
-export interface Sink {
-  readonly isTTY?: boolean;
-  readonly columns?: number;
-  readonly rows?: number;
-  write(text: string): unknown;
-  on(event: 'error', listener: (error: Error) => void): unknown;
 }
 
 export interface Output {
@@ -67,15 +59,9 @@ export interface TerminalCapabilities {
   readonly screenReader: boolean;
 }
 
-export interface OutputStreams {
-  readonly out: Sink;
-  readonly err: Sink;
-  readonly env: Readonly<Record<string, string | undefined>>;
-}
+export type OutputStreams = Pick<ControllerSystem, 'out' | 'err' | 'env'>;
 
-const PROCESS_STREAMS: OutputStreams = { out: process.stdout, err: process.stderr, env: process.env };
-
-export function createOutput(options: GlobalOptions = {}, streams: OutputStreams = PROCESS_STREAMS): Output {
+export function createOutput(options: GlobalOptions = {}, streams: OutputStreams = getSystem()): Output {
   const { json = false, color = true, verbose = 0, quiet = false } = options;
   const out = createSafeWriter(streams.out);
   const err = createSafeWriter(streams.err);

@@ -3,6 +3,7 @@
  * steps are printed above the live lines. Without a terminal, each event is printed as a plain line with a timestamp.
  */
 
+import { getSystem } from '../system.ts';
 import { logRun } from './command-progress-log.ts';
 import { escapeControlChars } from './escape-control-characters.ts';
 import type { Output } from './output.ts';
@@ -36,7 +37,7 @@ export interface ProgressOptions {
 }
 
 export function createProgress(output: Output, options: ProgressOptions = {}): Progress {
-  const { live = createLiveProgress, now = () => new Date() } = options;
+  const { live = createLiveProgress, now = () => new Date(getSystem().wall()) } = options;
   if (output.json || output.verbosity < 0) return withRunLog(createSilentProgress(output));
   return withRunLog(isLive(output) ? live(output) : createPlainProgress(output, now));
 }

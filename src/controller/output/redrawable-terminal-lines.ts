@@ -1,5 +1,5 @@
 /** Lines at the bottom of the terminal output that are redrawn in place. Other output is printed above them. */
-import type { Sink } from './output.ts';
+import type { Sink } from '../system.ts';
 
 /**
  * ANSI escape sequences that erase to the end of the screen and control line wrapping (DECAWM). Wrapping is switched

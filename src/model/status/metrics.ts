@@ -118,7 +118,7 @@ const AGENT: readonly Row<AgentState>[] = [
   ['gauge', 'lvs_vrrp_process_up', '1 if the VRRP process responds, otherwise 0.', ({ vrrp }) => Number(vrrp.alive)],
   ['gauge', 'lvs_vrrp_lateness_last_seconds', 'How late the most recent timer of the VRRP process fired, compared with its scheduled time.', ({ vrrp }) => vrrp.latenessMs.last / 1000],
   ['gauge', 'lvs_vrrp_lateness_worst_seconds', 'Largest timer delay of the VRRP process since it started.', ({ vrrp }) => vrrp.latenessMs.worst / 1000],
-  ['gauge', 'lvs_holds', 'Number of active holds. A hold is a request that keeps a VRRP instance on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
+  ['gauge', 'lvs_holds', 'Number of holds. A hold is a request that keeps a VRRP instance on this director from becoming MASTER.', ({ holds = [] }) => holds.length],
   ['gauge', 'lvs_blocks', 'Number of client addresses and networks that are blocked.', ({ blocks }) => blocks?.entries.length ?? 0],
   ['gauge', 'lvs_blocks_in_sync', '0 if the agent could not make the firewall rules match the blocks, otherwise 1.', ({ blocks }) => Number(blocks?.error == null)],
   ['gauge', 'lvs_relayed_connections', 'Number of connections that this director forwards to the previous MASTER after a planned failover.', ({ relays = [] }) => relays.reduce((sum, item) => sum + item.connections, 0)],

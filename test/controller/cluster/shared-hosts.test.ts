@@ -6,7 +6,7 @@ import { destroyHosts } from '../../../src/controller/cluster/destroy/destroy.ts
 import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { MANAGED_PATHS } from '../../../src/controller/host/desired/managed-file.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
-import { fakeReleaseBuilder, SimulatedCluster } from './simulated-cluster.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 function topology(cluster, director, vip, { mode = 'dr', host = 'web1', settings = '' } = {}) {
   const loaded = loadTopology(
@@ -28,7 +28,7 @@ const ARP_IGNORE = 'net.ipv4.conf.all.arp_ignore';
 
 async function startRun(cluster, config) {
   const run = await cluster.runs(config);
-  return { ...run, absent: [], emit: () => {}, stopping: () => false, releaseBuilder: fakeReleaseBuilder };
+  return { ...run, absent: [], emit: () => {}, stopping: () => false };
 }
 
 async function apply(cluster, ...configs) {
@@ -121,14 +121,14 @@ describe('a realserver with the files of release 0.1.0', () => {
       web1.files.set(path, readFileSync(new URL(path.split('/').at(-1), folder), 'utf8'));
     web1.sysctls.set(ARP_IGNORE, '1');
     web1.addresses.add(SHOP_VIP).add('10.77.1.102/32 dev tunl0');
-    web1.isTunnelUp = true;
+    web1.linksUp.add('tunl0');
     return { cluster, web1 };
   }
 
   it('is taken over whole by the cluster that has one of its VIPs', async () => {
     const { cluster, web1 } = createCluster();
     await apply(cluster, SHOP);
-    expect([[...web1.addresses], web1.isTunnelUp]).toEqual([[SHOP_VIP], false]);
+    expect([[...web1.addresses], web1.linksUp.has('tunl0')]).toEqual([[SHOP_VIP], false]);
     await destroy(cluster, SHOP);
     expect([web1.addresses.size, web1.files.size, web1.sysctls.get(ARP_IGNORE)]).toEqual([0, 0, '0']);
   });
@@ -138,7 +138,7 @@ describe('a realserver with the files of release 0.1.0', () => {
     expect((await planRealserver(cluster, INTRANET)).warnings).toContainEqual(expect.stringContaining('0.1.0'));
     await apply(cluster, INTRANET);
     await destroy(cluster, INTRANET);
-    expect([web1.addresses.size, web1.isTunnelUp, web1.sysctls.get(ARP_IGNORE)]).toEqual([2, true, '1']);
+    expect([web1.addresses.size, web1.linksUp.has('tunl0'), web1.sysctls.get(ARP_IGNORE)]).toEqual([2, true, '1']);
     await destroy(cluster, SHOP);
     expect([web1.addresses.size, web1.files.size]).toEqual([0, 0]);
   });
@@ -150,13 +150,13 @@ describe('destroy', () => {
     const web1 = cluster.host('web1');
     web1.sysctls.set(ARP_IGNORE, '1');
     web1.addresses.add(SHOP_VIP);
-    web1.isTunnelUp = true;
+    web1.linksUp.add('tunl0');
     const tunnelled = topology('intranet', 'lb2', '10.77.1.110', { mode: 'tun' });
     await apply(cluster, SHOP, tunnelled);
     expect(web1.files.get(MANAGED_PATHS.realserverScript)).not.toContain('ip addr del 10.77.1.100');
     await destroy(cluster, tunnelled);
     await destroy(cluster, SHOP);
-    expect([[...web1.addresses], web1.isTunnelUp, web1.files.size]).toEqual([[SHOP_VIP], true, 0]);
+    expect([[...web1.addresses], web1.linksUp.has('tunl0'), web1.files.size]).toEqual([[SHOP_VIP], true, 0]);
   });
 
   it('cleans up a NAT realserver before its gateway', async () => {

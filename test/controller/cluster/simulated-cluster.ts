@@ -11,11 +11,11 @@ import type { ReleaseBuilder } from '../../../src/controller/cluster/release/bui
 import type { ClusterAccess } from '../../../src/controller/cluster/verify/verify-cluster.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
+import { withSystem } from '../../../src/controller/system.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { digest } from '../host/operations/host-facts-fixture.ts';
 import { createTarget, SimulatedHost } from './simulated-host.ts';
-
-const RELEASE_NAMES = { hash: 'bb', node: '22', vrrpParts: 'b0' };
+import { RELEASE_NAMES } from './simulated-machine.ts';
 
 /** Replaces the real builder, which needs the output of `npm run build`. */
 export const fakeReleaseBuilder: ReleaseBuilder = {
@@ -25,10 +25,7 @@ export const fakeReleaseBuilder: ReleaseBuilder = {
 
 /** Checks the invariant that a realserver never answers ARP for a VIP on lo or tunl0. */
 function assertNoArpForVips(host: SimulatedHost): void {
-  const vips = [...host.addresses].filter((candidate) => / dev (lo|tunl0)$/.test(candidate));
-  if (vips.length > 0 && host.sysctls.get('net.ipv4.conf.all.arp_ignore') !== '1') {
-    throw new Error(`${host.name} answers ARP for ${vips.join(', ')}`);
-  }
+  if (host.answersArpForVips) throw new Error(`${host.name} answers ARP for ${[...host.addresses].join(', ')}`);
 }
 
 /** Drops the `failure` member, whose presence would mark the snapshot as failed. */
@@ -115,9 +112,10 @@ export class SimulatedCluster {
   async apply(config: Config, options: Partial<Pick<Run, 'stopping' | 'emit' | 'absent'> & { force: boolean }> = {}) {
     const { stopping = () => false, emit = () => {}, absent = [] } = options;
     const { hosts, shared } = await this.runs(config, absent);
-    const run: Run = { hosts, absent, shared, emit, stopping, releaseBuilder: fakeReleaseBuilder };
+    const run: Run = { hosts, absent, shared, emit, stopping };
     const verifier = this.verifier(config, hosts, options.force);
-    return { ended: await applyHosts(run, verifier), hosts, verification: verifier.result };
+    const ended = await withSystem({ releaseBuilder: fakeReleaseBuilder }, () => applyHosts(run, verifier));
+    return { ended, hosts, verification: verifier.result };
   }
 
   /** Returns the changes that a plan would show now. */

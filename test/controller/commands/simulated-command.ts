@@ -3,9 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { onTestFinished, vi } from 'vitest';
-import * as releases from '../../../src/controller/cluster/release/build-agent-release.ts';
-import * as ssh from '../../../src/controller/transport/ssh/connect.ts';
+import { onTestFinished } from 'vitest';
+import { withSystem } from '../../../src/controller/system.ts';
 import { fakeReleaseBuilder } from '../cluster/simulated-cluster.ts';
 
 /** It has no service and no DNS name, so no command opens a connection of its own. */
@@ -30,21 +29,17 @@ export async function runSimulatedCommand(command, connect, ...args) {
   writeFileSync(topology, TOPOLOGY);
   const { exitCode } = process;
   let stdout = '';
-  const spies = [
-    vi.spyOn(ssh, 'createConnect').mockReturnValue(connect),
-    vi.spyOn(releases, 'buildRelease').mockImplementation(fakeReleaseBuilder.build),
-    vi.spyOn(process.stderr, 'write').mockReturnValue(true),
-    vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
-      stdout += text;
-      return true;
-    }),
-  ];
+  const system = {
+    connect,
+    releaseBuilder: fakeReleaseBuilder,
+    out: { write: (text) => (stdout += text), on() {} },
+    err: { write() {}, on() {} },
+  };
   try {
     const program = new Command().option('--json').addCommand(command);
-    await program.parseAsync(['--json', command.name(), topology, ...args], { from: 'user' });
+    await withSystem(system, () => program.parseAsync(['--json', command.name(), topology, ...args], { from: 'user' }));
     return JSON.parse(stdout);
   } finally {
-    for (const spy of spies) spy.mockRestore();
     process.exitCode = exitCode;
   }
 }

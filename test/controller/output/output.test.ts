@@ -1,14 +1,10 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { Failure } from '../../../src/controller/output/expected-error.ts';
-import {
-  createOutput,
-  type GlobalOptions,
-  type OutputStreams,
-  type Sink,
-} from '../../../src/controller/output/output.ts';
+import { createOutput, type GlobalOptions, type OutputStreams } from '../../../src/controller/output/output.ts';
 import { createProgress } from '../../../src/controller/output/progress.ts';
 import { isExpectedError, reportError } from '../../../src/controller/output/report-error.ts';
+import type { Sink } from '../../../src/controller/system.ts';
 
 class FakeSink extends EventEmitter implements Sink {
   written = '';

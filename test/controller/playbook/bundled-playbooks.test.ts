@@ -9,7 +9,7 @@ import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import type { Task } from '../../../src/controller/playbook/definition/playbook.ts';
 import { DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
-import { fakeReleaseBuilder, SimulatedCluster } from '../cluster/simulated-cluster.ts';
+import { SimulatedCluster } from '../cluster/simulated-cluster.ts';
 import { loadExampleTopology } from '../host/desired/example-topologies.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../playbooks');
@@ -65,7 +65,7 @@ describe('playbooks/', () => {
       await whole.apply(config);
       for (const part of getSitePhases()) {
         const run = await inParts.runs(config);
-        const quiet = { ...run, absent: [], emit: () => {}, stopping: () => false, releaseBuilder: fakeReleaseBuilder };
+        const quiet = { ...run, absent: [], emit: () => {}, stopping: () => false };
         expect(
           await applyPhase(
             quiet,

@@ -53,6 +53,8 @@ export interface DesiredService {
   readonly hashOrder?: readonly string[];
   /** Set if a slow start needs ramp-pacer.ts: the weights after it, except for those that an operator has set. */
   readonly fullWeights?: ReadonlyMap<string, number>;
+  /** Set while no destination has a weight, and one has no result yet. Those that it replaces then keep serving. */
+  readonly awaitsResult?: true;
   /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
 }
@@ -123,6 +125,11 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
   );
   const resets = entries.resets.filter((own) => destinations.includes(own));
   const { suspects, scale } = entries;
+  const awaitsResult =
+    destinations.every(({ weight }) => weight === 0) &&
+    service.realservers.some(
+      (own) => !own.unused && inputs.getHealth(service.name, getDestinationLabel(service, own)).verdict === 'unknown',
+    );
   return {
     name: service.name,
     service: toIpvsService(service, id),
@@ -132,6 +139,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     removed,
     ...(resets.length > 0 && { resets }),
     ...(suspects.length > 0 && { suspects }),
+    ...(awaitsResult && { awaitsResult }),
     ...(scale > 1 && { weightScale: scale }),
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },

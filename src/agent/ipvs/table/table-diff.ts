@@ -153,14 +153,14 @@ export interface RemovalPlan {
   readonly leaving: Readonly<Record<string, number>>;
 }
 
-type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain'>;
+type RemovalInput = Pick<DesiredService, 'service' | 'destinations' | 'removed' | 'drain' | 'awaitsResult'>;
 
 /**
  * Plans the changes that drain and delete the unwanted destinations of one service.
  * @param leavingSince - start times of the drains that are already in progress, by destination key
  */
 function planDestinationRemoval(
-  { service: { id }, destinations, removed, drain }: RemovalInput,
+  { service: { id }, destinations, removed, drain, awaitsResult }: RemovalInput,
   entry: ServiceEntry | undefined,
   leavingSince: Readonly<Record<string, number>>,
   wallMs: number,
@@ -182,7 +182,7 @@ function planDestinationRemoval(
       continue;
     }
     leaving[key] = since;
-    if (destination.weight > 0) {
+    if (destination.weight > 0 && !awaitsResult) {
       edits.push({ op: 'set-destination', id, destination: { ...destination, weight: 0 } });
     }
   }

@@ -19,7 +19,6 @@ import type { Lock } from '../lock.ts';
 import { buildHostContext, type ClusterContext } from '../plan/plan.ts';
 import type { RunEvent } from '../progress-event.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../read-hosts.ts';
-import type { ReleaseBuilder } from '../release/build-agent-release.ts';
 import { lockHost } from './host-lock.ts';
 import { findStartedUnit, quoteJournal } from './unit-journal.ts';
 
@@ -56,11 +55,6 @@ export interface Run {
   readonly mask?: (text: string) => string;
   /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
-  /**
-   * Builds and packs the agent release.
-   * @default a builder that creates the release from the output of `npm run build`
-   */
-  readonly releaseBuilder?: ReleaseBuilder;
   /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
   /** Returns true once no new work may start. */

@@ -19,10 +19,12 @@ import {
   type InstanceHold,
   listHeldInstances,
 } from '../../host/operations/vrrp-holds.ts';
+import { getSystem } from '../../system.ts';
 import { createHostFailure } from '../host-failure.ts';
 import { findInstancesSharingVips, type Pin } from '../plan/incompatible-vrrp.ts';
 import { ALLOW_VRRP_HINT } from '../verify/vrrp-state.ts';
 import { failHost, type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
+import { sortDirectorsForApply } from './update-directors.ts';
 import { refreshAgent, waitForAgents } from './wait-for-agents.ts';
 
 /**
@@ -38,17 +40,34 @@ const POLL_MS = 300;
  */
 export async function pinBackups(run: Run, directors: readonly HostRun[]): Promise<boolean> {
   for (const host of directors) {
-    const pins = run.shared.pins.flatMap((pin) => listInstancesToHold(host, pin));
+    const pins = run.shared.pins.flatMap((pin) =>
+      host === findFirstMaster(run, directors, pin) ? [] : listInstancesToHold(host, pin),
+    );
     if (pins.length > 0 && !(await holdInstances(run, host, pins))) return false;
   }
   return true;
+}
+
+/**
+ * Returns the director that is updated first if the instance is in FAULT everywhere, as after a change of all addresses.
+ * It gets no hold, so that the clients need not wait for the others.
+ */
+function findFirstMaster({ absent }: Run, directors: readonly HostRun[], { instance }: Pin): HostRun | undefined {
+  const members = sortDirectorsForApply(directors).flatMap((host) => {
+    const wanted = host.target.wanted.director?.instances.find(({ name }) => name === instance);
+    return wanted === undefined ? [] : { host, running: findInstancesSharingVips(host.facts, wanted) };
+  });
+  const isDown = members.every(({ running }) => running.length > 0 && running.every(({ state }) => state === 'FAULT'));
+  return isDown && absent.length === 0 ? members[0]?.host : undefined;
 }
 
 async function holdInstances(run: Run, host: HostRun, pins: readonly InstanceHold[]): Promise<boolean> {
   const { wanted } = host.target;
   const { state, silence } = host.facts.agent ?? { state: null, silence: null };
   if (state === null && !host.facts.units[AGENT_UNIT]?.active) {
-    return runSteps(run, host, [{ name: 'holds', commands: [buildHoldsFileCommand(pins, new Date())] }]);
+    return runSteps(run, host, [
+      { name: 'holds', commands: [buildHoldsFileCommand(pins, new Date(getSystem().wall()))] },
+    ]);
   }
   if (host.facts.agent?.unreadable !== undefined) {
     return failHost(

@@ -2,8 +2,10 @@
  * Serializes changes to the managed files of one host. The cluster lock covers only a cluster's own directors, so it
  * does not keep apart two clusters that share a realserver.
  */
+
 import { randomUUID } from 'node:crypto';
 import { HOST_LOCK_FOLDER } from '../../host/facts/lock-paths.ts';
+import { getSystem } from '../../system.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { acquireLock, type Lock } from '../lock.ts';
 
@@ -19,7 +21,7 @@ export function lockHost(connection: Connection, signature: string, signal: Abor
   const holder = {
     token: randomUUID(),
     who: signature,
-    since: new Date().toISOString(),
+    since: new Date(getSystem().wall()).toISOString(),
     why: 'changing the files of this host',
   };
   return acquireLock([connection], holder, {

@@ -2,6 +2,7 @@
  * Keeps a director that starts a VRRP instance from becoming a second MASTER. If another director is MASTER already, the
  * newcomer is held as BACKUP until it has heard that MASTER (see agent/failover/join-holds.ts).
  */
+
 import { sharesRouterId } from '../../../model/config/vrrp-router-ids.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { AgentStateCore } from '../../../model/status/agent-state-core.ts';
@@ -11,6 +12,7 @@ import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import { getAgentCore } from '../../host/facts/agent-status.ts';
 import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-service.ts';
+import { getSystem } from '../../system.ts';
 import type { Step } from '../../transport/shell/script-step-types.ts';
 import { type ClusterAccess, readDirectors } from '../verify/verify-cluster.ts';
 import { type HostRun, type Run, reportActivity, runSteps } from './execute-host-commands.ts';
@@ -84,7 +86,7 @@ function findRunning(core: AgentStateCore | null, { name, vips }: DesiredInstanc
 }
 
 function buildJoiningFileStep(instances: readonly string[]): Step {
-  const content = `${JSON.stringify(instances.map((instance) => ({ instance, since: Date.now() })))}\n`;
+  const content = `${JSON.stringify(instances.map((instance) => ({ instance, since: getSystem().wall() })))}\n`;
   return { name: 'joining', commands: [{ kind: 'write', path: AGENT_PATHS.joining, mode: 0o600, content }] };
 }
 

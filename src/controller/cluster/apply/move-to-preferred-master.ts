@@ -98,6 +98,7 @@ async function runMove(run: Run, directors: readonly HostRun[], move: FailoverMo
       waitMs: 0,
       mayLose: async () => true,
       doing: (host, what) => reportActivity(run, byName.get(host) ?? master, what),
+      warn: (message) => run.emit({ type: 'warning', message }),
       stopping: run.stopping,
     });
     if (result.outcome === 'failed') return failHost(run, preferred, createHostFailure(name, result.message));

@@ -2,9 +2,11 @@
  * The controller's side of a trial. An agent undoes a configuration that is on trial unless lvsctl renews the trial and
  * finally confirms it, so a bad change does not stay if lvsctl dies.
  */
+
 import type { AgentState, UndoneTrial } from '../../../model/status/agent-state.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import { createDirectorAgent } from '../director-agent.ts';
+import { repeatEvery } from '../poll-clock.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 import { type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
@@ -37,12 +39,12 @@ export async function withTrial<Result>(run: Run, host: HostRun, work: (run: Run
   const ended = new AbortController();
   const renew = () => client.request('POST', '/v1/trial/renew', { hash: run.shared.configHash }, ended);
   // The verification notices a trial that has ended.
-  const timer = setInterval(() => renew().catch(() => undefined), RENEW_MS);
+  const stopRenewing = repeatEvery(RENEW_MS, () => renew().catch(() => undefined));
   host.trial = 'open';
   try {
     return await work({ ...run, shared: { ...run.shared, isTrial: true } });
   } finally {
-    clearInterval(timer);
+    stopRenewing();
     ended.abort();
     // An agent that cannot be reached goes back by itself.
     if (host.trial === 'open')

@@ -2,6 +2,7 @@
  * Uploads the agent release to all directors in parallel. The release is activated later, when each director is
  * updated.
  */
+
 import { createReadStream } from 'node:fs';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { agentFact } from '../../host/facts/agent-status.ts';
@@ -14,16 +15,11 @@ import {
 } from '../../host/operations/agent-release.ts';
 import { runCommand as command } from '../../host/operations/host-operation-interface.ts';
 import { AGENT_QUERY } from '../../host/operations/required-host-facts.ts';
+import { getSystem } from '../../system.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
 import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import { HostError, toHostFailure } from '../host-failure.ts';
-import {
-  type Archive,
-  buildRelease,
-  packRelease,
-  type Release,
-  type ReleaseBuilder,
-} from '../release/build-agent-release.ts';
+import { type Archive, RELEASE_BUILDER, type Release, type ReleaseBuilder } from '../release/build-agent-release.ts';
 import { NodeBinaryError } from '../release/node-binary.ts';
 import { failHost, type HostRun, type Run, reportActivity } from './execute-host-commands.ts';
 
@@ -35,7 +31,7 @@ const REQUIRED_SPACE_KIB = { all: 220_000, 'all but node': 20_000 };
  * Returns false if any upload failed. The failure is recorded for that director.
  */
 export async function stageReleases(run: Run, directors: readonly HostRun[]): Promise<boolean> {
-  const builder = run.releaseBuilder ?? { build: buildRelease, pack: packRelease };
+  const builder = getSystem().releaseBuilder ?? RELEASE_BUILDER;
   const packing = new Map<string, Promise<Archive>>();
   const pack = (release: Release, withNode: boolean) => {
     const key = `${release.hash} ${withNode}`;

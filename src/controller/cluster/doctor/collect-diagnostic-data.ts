@@ -16,6 +16,7 @@ import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
+import { getSystem } from '../../system.ts';
 import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { listPathWarnings } from '../plan/path-warnings.ts';
@@ -149,11 +150,12 @@ async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
       .filter((listener) => listener.protocol === 'tcp' && !hasSeveralPorts(listener))
       .map((listener) => ({ service: name, ...listener })),
   );
+  const { tryConnect: connect = tryConnect } = getSystem();
   return Promise.all(
     listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
       service,
       listener: formatEndpoint(address, port),
-      ...(await tryConnect(address, port, TEST_CONNECTION_PORTS.first + randomInt(TEST_CONNECTION_PORTS.count))),
+      ...(await connect(address, port)),
     })),
   );
 }
@@ -163,7 +165,7 @@ const MAX_PROBED_LISTENERS = 50;
 function tryConnect(
   host: Address,
   port: number,
-  localPort?: number,
+  localPort = TEST_CONNECTION_PORTS.first + randomInt(TEST_CONNECTION_PORTS.count),
 ): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
   return new Promise((resolve) => {
     const socket = dial({ host, port, timeout: 2_000, ...(localPort && { localPort }) });
@@ -175,7 +177,7 @@ function tryConnect(
       };
     socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
     socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      if (localPort && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')) resolve(tryConnect(host, port));
+      if (localPort && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')) resolve(tryConnect(host, port, 0));
       else end(message, code === 'ECONNREFUSED')();
     });
   });

@@ -1,8 +1,10 @@
 /** Reads what only `lvsctl doctor` needs from one host. A failed read becomes a "not verified" finding. */
+
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { type DiagnosticsQuery, diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
+import { getSystem } from '../../system.ts';
 import type { AgentClient } from '../../transport/agent-client/client.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { describeError } from '../verify/path-finding.ts';
@@ -56,7 +58,7 @@ export async function readDiagnostics(
 
 export async function fetchRecentEvents(
   client: Pick<AgentClient, 'director' | 'stream'>,
-  signal: AbortSignal = AbortSignal.timeout(TIMEOUT_MS),
+  signal: AbortSignal = getSystem().abortAfter(TIMEOUT_MS),
 ): Promise<HostReading<AgentEvent[]>> {
   const events: AgentEvent[] = [];
   let cause: string | null = null;
@@ -70,7 +72,7 @@ export async function fetchRecentEvents(
   }
   // An aborted stream ends without an error.
   if (signal.aborted) cause = `its agent did not send its events within ${TIMEOUT_MS / 1000} s`;
-  const oldest = Math.max(events.at(-1)?.at ?? 0, Date.now()) - RECENT_MS;
+  const oldest = Math.max(events.at(-1)?.at ?? 0, getSystem().wall()) - RECENT_MS;
   const value = events.filter(({ at }) => at >= oldest);
   if (cause === null) return { value, unverified: [] };
   const message = `cannot check whether another program changed the IPVS table on ${client.director}: ${cause}`;

@@ -18,7 +18,7 @@ import {
 } from '../../../model/status/planned-failover-progress.ts';
 import { isUnderWay } from '../../../model/status/resync.ts';
 import type { DirectorAgent } from '../director-agent.ts';
-import { HostError } from '../host-failure.ts';
+import { HostError, toHostFailure } from '../host-failure.ts';
 import { type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../poll-clock.ts';
 import { awaitResync, withResyncRequest } from './await-resync.ts';
 import { formatInstanceNames, listParts } from './batch-moves.ts';
@@ -78,6 +78,7 @@ export interface HandOverOptions {
   /** Leaves the end of the lame-duck period to the agents, because a provider may not have moved the address yet. */
   readonly keepsLameDuck?: boolean;
   readonly doing: (director: string, what: string) => void;
+  readonly warn: (message: string) => void;
   readonly stopping: () => boolean;
   /**
    * The clock for polling.
@@ -100,8 +101,9 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
     ...((lost.isEstimate || left?.isEstimate) && { estimated: true }),
   });
   if (lost.count > 0 && !(await mayLose(lost.count, lost.isEstimate))) return { outcome: 'refused', ...toCounts() };
-  const releaseHolds = await holdOtherBackups(options);
+  const held = new Set(move.others);
   try {
+    await holdOtherBackups(options, held);
     const transfer = await transferRole(options);
     if (transfer.outcome === 'failed') return transfer;
     const { problems = [], warnings = [] } = (await options.test?.()) ?? {};
@@ -115,7 +117,7 @@ export async function handOver(options: HandOverOptions): Promise<HandOverResult
     if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
     return { ...done, left: left?.count ?? null, ...toCounts(left) };
   } finally {
-    await releaseHolds();
+    await releaseHolds(options, held);
   }
 }
 
@@ -177,18 +179,31 @@ function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount>
 
 /**
  * Prevents the other BACKUPs from becoming MASTER during the hand-over.
- * @returns a function that allows them to become MASTER again
+ * @param held - loses the directors whose agent refuses, as an older one does
  */
-async function holdOtherBackups({ move, directors }: HandOverOptions): Promise<() => Promise<void>> {
-  const others = move.others.map((name) => getAgent(directors, name));
-  const postToAll = (path: string, more: object) => {
-    const bodies = move.instances.map((instance) => ({ instance, owner: HOLD_OWNER, ...more }));
-    return Promise.all(others.map((other) => other.post(path, ...bodies).catch(ignoreHostError)));
+async function holdOtherBackups({ move, directors }: HandOverOptions, held: Set<string>): Promise<void> {
+  const hold = { owner: HOLD_OWNER, forMs: HOLD_MS, reason: `failover to ${move.to}` };
+  const bodies = move.instances.map((instance) => ({ instance, ...hold }));
+  const post = (name: string) => getAgent(directors, name).post('/v1/hold', ...bodies);
+  const forget = (name: string) => (error: unknown) => {
+    ignoreHostError(error);
+    held.delete(name);
   };
-  await postToAll('/v1/hold', { forMs: HOLD_MS, reason: `failover to ${move.to}` });
-  return async () => {
-    await postToAll('/v1/release', {}).catch(() => undefined); // The holds also expire by themselves.
+  await Promise.all(move.others.map((name) => post(name).catch(forget(name))));
+}
+
+async function releaseHolds({ move, directors, warn }: HandOverOptions, held: ReadonlySet<string>): Promise<void> {
+  const bodies = move.instances.map((instance) => ({ instance, owner: HOLD_OWNER }));
+  const release = async (name: string): Promise<void> => {
+    try {
+      await getAgent(directors, name).post('/v1/release', ...bodies);
+    } catch (error) {
+      if (!held.has(name)) return;
+      const cause = toHostFailure(name, error).message;
+      warn(`${name}: it may stay BACKUP for up to ${HOLD_MS / 1_000} s, because its hold was not released: ${cause}`);
+    }
   };
+  await Promise.all(move.others.map(release));
 }
 
 type TransferResult =

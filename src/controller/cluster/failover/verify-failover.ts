@@ -1,6 +1,6 @@
 /** The verification before and after a planned failover. */
 
-import type { DirectorView } from '../../../model/status/director-view.ts';
+import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
 import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../verify/verify-cluster.ts';
 import type { FailoverMove } from './failover-move.ts';
@@ -32,10 +32,16 @@ export function verifyFailover(
   viewsBefore: readonly DirectorView[],
   moves: readonly FailoverMove[],
 ): Promise<VerificationReport> {
+  // An instance that was already on the right director has no move.
+  const masters = listReadStates(viewsBefore).flatMap(({ director, vrrp }) =>
+    vrrp.instances
+      .filter(({ state }) => state === 'MASTER')
+      .map(({ name }) => moves.find(({ instances }) => instances.includes(name))?.to ?? director),
+  );
   return verifyOutcome(
     access,
     { paths: selectPaths(access, moves, ({ to }) => [to]) },
-    { viewsBefore, required: moves.map(({ to }) => to) },
+    { viewsBefore, required: [...masters, ...moves.map(({ to }) => to)] },
   );
 }
 

@@ -2,8 +2,10 @@
  * Records a run in the history on the directors. What is recorded follows from what the directors run afterwards, so an
  * apply that failed or was undone leaves no entry. A failure to record never fails the run.
  */
+
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { getSystem } from '../../system.ts';
 import type { RunOutcome } from '../apply/apply.ts';
 import type { HostRun, Run } from '../apply/execute-host-commands.ts';
 import { toHostFailure } from '../host-failure.ts';
@@ -101,7 +103,7 @@ function describeAppliedConfig(
     hash: configHash,
     sysctlHash: topologyText === null ? null : digest(serializeSysctls(config)),
     appliedBy: who,
-    appliedAt: `${new Date().toISOString().slice(0, 19)}Z`,
+    appliedAt: `${new Date(getSystem().wall()).toISOString().slice(0, 19)}Z`,
     command,
     version,
     reconstructed: topologyText === null,

@@ -9,6 +9,7 @@
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
 import { isRead, isUnread, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
+import { getSystem } from '../../system.ts';
 import type { RealserverDrainResult } from '../drain/drain.ts';
 import { findMaintenanceDrains, formatMaintenanceReason } from '../drain/maintenance-drains.ts';
 import type { FailoverMove } from '../failover/failover-move.ts';
@@ -94,7 +95,7 @@ export class HostLifeCycle {
     const earlier = listHostsOutOfService(states);
     for (const { name } of hosts)
       if (!this.#excusedTrackers.has(name)) this.#excusedTrackers.set(name, listExcusedTrackers(states, name));
-    for (const host of hosts) this.#out.set(host, Date.now());
+    for (const host of hosts) this.#out.set(host, getSystem().wall());
     const own = hosts.filter((host) => !earlier.has(host.name));
     let isOut = false;
     try {

@@ -2,6 +2,7 @@
  * SSH sessions to the hosts under maintenance. Also manages the completion records: files on each host that mark the
  * work as done, so that an interrupted run can resume.
  */
+import { getSystem } from '../../system.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { HostError } from '../host-failure.ts';
 import {
@@ -17,7 +18,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 
 /** Returns the time in epoch seconds, as `date +%s` prints it. */
 export function getEpochSeconds(): string {
-  return String(Math.floor(Date.now() / 1000));
+  return String(Math.floor(getSystem().wall() / 1000));
 }
 
 /** An SSH connection to one host. If the connection breaks, it is reopened when it is next needed. */

@@ -106,6 +106,7 @@ async function moveRole(options: EvacuationOptions, move: FailoverMove): Promise
     directors: connections.agents(),
     time: options.time,
     doing: options.doing,
+    warn: options.warn,
     stopping: options.stopping,
     waitMs: CONNECTION_SYNC_TIMEOUT_MS,
     resyncWaitMs: options.resyncTimeoutMs ?? RESYNC_LIMIT_MS,

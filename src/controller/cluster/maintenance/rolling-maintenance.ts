@@ -6,6 +6,7 @@
 
 import { formatAge } from '../../../model/status/format-age.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
+import { getSystem } from '../../system.ts';
 import { getBatchSize } from '../batch-size.ts';
 import { listDrainTargets, type MaintainedHost } from './batches.ts';
 import { fetchAllStates } from './director-connections.ts';
@@ -167,7 +168,7 @@ async function start(rollout: Rollout, failed: FailedHosts): Stop {
  */
 async function resume(rollout: Rollout, hosts: readonly MaintainedHost[], finished: ReadonlyMap<string, number>): Stop {
   const describe = (host: string): string =>
-    `an earlier run finished the work ${formatAge(Math.max(0, Date.now() - (finished.get(host) ?? 0)))} ago; to repeat it, add --again`;
+    `an earlier run finished the work ${formatAge(Math.max(0, getSystem().wall() - (finished.get(host) ?? 0)))} ago; to repeat it, add --again`;
   const stop = await runBatch(rollout, RESUME_STEPS, hosts, describe);
   for (const host of hosts) {
     const record = rollout.get(host.name);

@@ -1,6 +1,8 @@
 /** Runs a list of steps on a batch of hosts. steps.ts has the lists. */
+
 import { formatAge } from '../../../model/status/format-age.ts';
 import { createHostFailure, toHostFailure } from '../host-failure.ts';
+import { repeatEvery } from '../poll-clock.ts';
 import type { MaintainedHost } from './batches.ts';
 import { INTERRUPTED, type MaintenanceFailure, toRunFailure } from './maintenance-failure.ts';
 import type { MaintenanceWork } from './maintenance-task.ts';
@@ -92,7 +94,7 @@ export async function withCountdown<Result>(
   };
   const reportAll = (): void => hosts.forEach(({ name }) => void report(name));
   reportAll();
-  const ticker = setInterval(reportAll, TICK_MS);
+  const stopTicking = repeatEvery(TICK_MS, reportAll);
   try {
     return await work((host, what) => {
       if (details.get(host) === what) return;
@@ -100,6 +102,6 @@ export async function withCountdown<Result>(
       report(host);
     });
   } finally {
-    clearInterval(ticker);
+    stopTicking();
   }
 }

@@ -184,6 +184,7 @@ async function handOverToAgent({ config, run, host }: MigrationContext, successo
         // Accept the loss of connections without prompting, because the operator has already confirmed the migration.
         mayLose: async () => true,
         doing: (director, what) => reportActivity(run, byName.get(director) ?? host, what),
+        warn: (message) => run.emit({ type: 'warning', message }),
         stopping: run.stopping,
       });
       if (result.outcome === 'failed') return failHost(run, host, createHostFailure(getHostName(host), result.message));

@@ -200,11 +200,12 @@ export async function packRelease(release: Release, withNode: boolean): Promise<
   return { path, size: (await stat(path)).size };
 }
 
-/** The functions that produce a release, so that a caller can supply its own. */
 export interface ReleaseBuilder {
   readonly build: (architecture: Architecture) => Promise<Release>;
   readonly pack: (release: Release, withNode: boolean) => Promise<Archive>;
 }
+
+export const RELEASE_BUILDER: ReleaseBuilder = { build: buildRelease, pack: packRelease };
 
 async function toArchiveEntry({ name, path, text, mode, sha256 }: ReleaseFile): Promise<ArchiveEntry> {
   const content = path === null ? new TextEncoder().encode(text) : await readFile(path);

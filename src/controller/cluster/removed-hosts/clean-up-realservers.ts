@@ -4,6 +4,7 @@
  */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { getSystem } from '../../system.ts';
 import { type HostRun, type Run, reportActivity } from '../apply/execute-host-commands.ts';
 import { waitForAgents } from '../apply/wait-for-agents.ts';
 import { destroyHost, planDestroy } from '../destroy/destroy-host.ts';
@@ -27,7 +28,7 @@ export async function cleanUpRemovedRealservers(run: Run, directors: readonly Ho
     run.emit({ type: 'warning', message });
     return true;
   }
-  const deadline = performance.now() + DRAIN_TIMEOUT_MS;
+  const deadline = getSystem().now() + DRAIN_TIMEOUT_MS;
   return withRemovedHosts(run, pending, async (sessions) => {
     for (const session of sessions) {
       const cause = await cleanUpRealserver(run, directors, session, { members, deadline });
@@ -73,7 +74,7 @@ async function waitUntilDrained(
     hasDrainingDestination(state, addresses) ? `the removed host ${name} still has connections` : null;
   const wait = {
     intervalMs: POLL_MS,
-    timeoutMs: deadline - performance.now(),
+    timeoutMs: deadline - getSystem().now(),
     isStale: true,
     canStop: true,
     findObstacle,

@@ -78,6 +78,7 @@ async function handOverNext(
     resyncWaitMs: RESYNC_LIMIT_MS,
     mayLose: async () => true,
     doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
+    warn: (message) => run.emit({ type: 'warning', message }),
     stopping: run.stopping,
   });
   if ('message' in result) throw new HostError(name, result.message, [SUCCESSOR_HINT]);

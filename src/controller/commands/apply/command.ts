@@ -233,6 +233,7 @@ async function applyPlans(
   if (verification !== null) printVerification(verification, output);
   for (const note of formatFinalNotes({
     ended,
+    isRollback: history.restores !== null,
     hosts,
     skipped: skippedDirectors,
     generation: shared.generation,

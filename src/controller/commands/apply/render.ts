@@ -22,6 +22,7 @@ export function formatPartialHint(plans: readonly HostPlan[]): string {
 
 export interface ApplySummary {
   readonly ended: RunOutcome;
+  readonly isRollback: boolean;
   readonly hosts: readonly HostRun[];
   /** Directors that the apply skipped. */
   readonly skipped: readonly HostPlan[];
@@ -29,23 +30,21 @@ export interface ApplySummary {
   readonly verification: ApplyVerification | null;
 }
 
-export function formatFinalNotes({ ended, hosts, skipped, generation, verification }: ApplySummary): string[] {
+export function formatFinalNotes(summary: ApplySummary): string[] {
+  const { ended, hosts, skipped, generation } = summary;
   const absent = skipped.filter(({ unmanaged }) => !unmanaged).map(({ host }) => host);
   return [
     ...(absent.length === 0 ? [] : [formatAbsentDirectors(absent, generation)]),
     ...skipped.filter(({ unmanaged }) => unmanaged).map(formatUnmanagedDirector),
     ...(ended === 'done' ? [] : hosts.flatMap(formatHeldInstances)),
-    ...(ended === 'done' ? [] : [formatIncompleteApply(ended, verification, hosts)]),
+    ...(ended === 'done' ? [] : [formatIncompleteApply(summary)]),
   ];
 }
 
-function formatIncompleteApply(
-  ended: RunOutcome,
-  verification: ApplyVerification | null,
-  hosts: readonly HostRun[],
-): string {
+function formatIncompleteApply({ ended, isRollback, verification, hosts }: ApplySummary): string {
+  const command = isRollback ? 'rollback' : 'apply';
   if (verification === null || verification.passed)
-    return `apply ${ended}: completed changes are kept; run lvsctl apply again to continue`;
+    return `${command} ${ended}: completed changes are kept; run lvsctl ${command} again to continue`;
   if (verification.restored.length === 0)
     return 'apply failed its verification: completed changes are kept; fix the cause, or undo the change with lvsctl rollback';
   const cause = describeRefusal(verification.findings);

@@ -8,6 +8,7 @@ import type { Host, Inventory } from '../../inventory/host.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
 import { canPrompt, promptSecret } from '../../output/prompt.ts';
+import { getSystem } from '../../system.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
 import { createHostLookups, type HostLookups } from '../../transport/ssh/look-up-host.ts';
 import { readSshEnvironment } from '../../transport/ssh/ssh-environment.ts';
@@ -65,6 +66,8 @@ export function createConnectionResolver(config: Config | null): (host: Host) =>
  * @throws Failure (bad input) if -K gets no password
  */
 export async function createOperatorConnect(options: SshOptions): Promise<Connect> {
+  const { connect } = getSystem();
+  if (connect !== undefined) return connect;
   const output = createOutput(options);
   if (options.askBecomePass) await askSudoPassword();
   const { createConnect } = await import('../../transport/ssh/connect.ts');

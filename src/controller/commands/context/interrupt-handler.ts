@@ -2,7 +2,9 @@
  * Handles Ctrl-C and termination signals. The first Ctrl-C stops the run after the current host is finished. The second
  * Ctrl-C stops the run immediately.
  */
+
 import { EXIT, type ExitCode } from '../../output/exit-code.ts';
+import { getSystem } from '../../system.ts';
 
 export interface Interrupt {
   /**
@@ -31,12 +33,13 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
     first.abort();
     onFirst();
   };
-  process.on('SIGINT', onInterrupt).on('SIGTERM', onEnd).on('SIGHUP', onEnd);
+  const { signals } = getSystem();
+  signals.on('SIGINT', onInterrupt).on('SIGTERM', onEnd).on('SIGHUP', onEnd);
   return {
     first: first.signal,
     signal: second.signal,
     stopping: () => first.signal.aborted,
-    end: () => process.off('SIGINT', onInterrupt).off('SIGTERM', onEnd).off('SIGHUP', onEnd),
+    end: () => signals.off('SIGINT', onInterrupt).off('SIGTERM', onEnd).off('SIGHUP', onEnd),
   };
 }
 

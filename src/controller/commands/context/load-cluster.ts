@@ -19,7 +19,7 @@ import {
   findKeepalivedDirectors,
 } from '../../cluster/plan/cluster-snapshot.ts';
 import { closeHostConnections, type HostSnapshot, readHosts, type Target } from '../../cluster/read-hosts.ts';
-import { buildRelease, ReleaseMissingError } from '../../cluster/release/build-agent-release.ts';
+import { RELEASE_BUILDER, ReleaseMissingError } from '../../cluster/release/build-agent-release.ts';
 import type { HostLocator } from '../../cluster/removed-hosts/removed-hosts-plan.ts';
 import { readFormerConfigs } from '../../cluster/removed-hosts/removed-hosts-store.ts';
 import { findLastFailedHosts } from '../../cluster/run-history.ts';
@@ -33,6 +33,7 @@ import { type ListedHost, listTopologyHosts } from '../../inventory/resolve-host
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
+import { getSystem } from '../../system.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
 import {
   createConnectionResolver,
@@ -201,7 +202,7 @@ export async function readCluster(
   try {
     requireOwnDirectors(readings, expectedOwner);
     const [x64, arm64] = await hashing;
-    const nowSeconds = options.nowSeconds ?? Math.floor(Date.now() / 1000);
+    const nowSeconds = options.nowSeconds ?? Math.floor(getSystem().wall() / 1000);
     const running = await readFormerConfigs(readings, sha256Hex(serializeConfigForHash(config)), sha256Hex);
     const past = { formerName: expectedOwner.formerName, running, locate };
     const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past };
@@ -224,7 +225,7 @@ export function sha256Hex(text: string): string {
 
 async function hashRelease(architecture: 'x64' | 'arm64'): Promise<ReleaseHashes | { problem: string }> {
   try {
-    const { hash, node, vrrpParts } = await buildRelease(architecture);
+    const { hash, node, vrrpParts } = await (getSystem().releaseBuilder ?? RELEASE_BUILDER).build(architecture);
     return { hash, node, vrrpParts };
   } catch (error) {
     if (error instanceof ReleaseMissingError) return { problem: error.message };

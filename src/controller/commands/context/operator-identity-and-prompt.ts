@@ -2,6 +2,7 @@
  * Provides the operator's identity, which is stored in locks, drains, saved plans and the run history. Also asks the
  * operator to confirm changes.
  */
+
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { LockHolder } from '../../cluster/lock.ts';
@@ -9,6 +10,7 @@ import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
+import { getSystem } from '../../system.ts';
 
 /** Returns `user@host`. */
 export function getOperatorId(): string {
@@ -20,7 +22,7 @@ export function getOperatorId(): string {
  * @param why - the purpose of the run, shown to other runs that wait for the lock
  */
 export function createLockHolder(why: string): LockHolder {
-  return { token: randomUUID(), who: getOperatorId(), since: new Date().toISOString(), why };
+  return { token: randomUUID(), who: getOperatorId(), since: new Date(getSystem().wall()).toISOString(), why };
 }
 
 /**

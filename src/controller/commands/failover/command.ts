@@ -232,6 +232,7 @@ async function handOverAll(
       waitMs,
       mayLose,
       stopping,
+      warn: output.warn,
       doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),
     })
       .catch((error: unknown) => describeBrokenHandOver(move, error))

@@ -1,9 +1,11 @@
 /** `lvsctl plan`: shows what `lvsctl apply` would change. Never changes or locks a host. */
+
 import { Command } from 'commander';
 import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
 import { closeHostConnections } from '../../cluster/read-hosts.ts';
 import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
+import { getSystem } from '../../system.ts';
 import { openCluster, readCluster } from '../context/load-cluster.ts';
 import { findLargeRemovals } from '../context/removal-guards.ts';
 import { addLimitOptions, addRenameOption, listHosts, type SelectionOptions } from '../context/shared-options.ts';
@@ -59,7 +61,7 @@ async function plan(options: PlanOptions): Promise<number> {
   const output = createOutput(options);
   const cluster = await openCluster(options);
   if (options.listHosts) return listHosts(cluster, output);
-  const nowSeconds = Math.floor(Date.now() / 1000);
+  const nowSeconds = Math.floor(getSystem().wall() / 1000);
   const snapshot = await readCluster(cluster, { service: options.service, nowSeconds, readsRecords: true });
   const { hostSnapshots, shared } = snapshot;
   try {

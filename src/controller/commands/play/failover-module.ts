@@ -149,6 +149,7 @@ async function handOverRole(
     directors: pool.agents(),
     waitMs,
     doing,
+    warn: note,
     stopping,
     mayLose: async () => false,
   });

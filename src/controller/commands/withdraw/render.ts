@@ -8,7 +8,7 @@ import { listVerificationProblems, printVerification } from '../context/verifica
 export interface AnnouncerResult {
   readonly cluster: string;
   readonly director: string;
-  /** The line for stdout if there is no problem. */
+  /** The line for stdout if the command has done its work, even if the cluster then fails its verification. */
   readonly summary: string;
   readonly problem: CommandProblem | null;
   readonly warnings: readonly string[];
@@ -22,7 +22,7 @@ export function printAnnouncerResult(result: AnnouncerResult, output: Output): n
   const problems = [...listVerificationProblems(verification), ...(problem ? [problem] : [])];
   if (problem === null && verification === null)
     problems.push({ kind: 'interrupted', message: `interrupted before the verification: ${summary}`, hints: [] });
-  if (problems.length === 0) output.text(summary);
+  if (problem === null && verification !== null) output.text(summary);
   for (const warning of warnings) output.warn(warning);
   if (verification !== null) {
     // The summary already says that the director is withdrawn.

@@ -1,8 +1,10 @@
 /** HTTP/1.1 client for one agent. Requests travel over a stream that is connected to the agent's control socket. */
+
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
+import { getSystem } from '../../system.ts';
 import { AgentFailure, type AgentFailureReason } from './agent-failure.ts';
 import { readBody, sendRequest, toAgentFailure } from './http-request.ts';
 import { splitLines } from './ndjson.ts';
@@ -75,7 +77,7 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
   const client: AgentClient = {
     director,
     async request(method, path, body, { signal, timeoutMs = REQUEST_TIMEOUT_MS } = {}) {
-      const timeoutSignal = AbortSignal.timeout(timeoutMs);
+      const timeoutSignal = getSystem().abortAfter(timeoutMs);
       const combinedSignal = signal ? AbortSignal.any([signal, timeoutSignal]) : timeoutSignal;
       try {
         const response = await open(method, path, body, combinedSignal);
@@ -100,14 +102,14 @@ export function createAgentClient(director: string, dial: Dial): AgentClient {
     async *stream(path, { signal = new AbortController().signal } = {}) {
       // Only the start of the response has a time limit, because a stream may be quiet for a long time.
       const late = new AbortController();
-      const timer = setTimeout(() => late.abort(), REQUEST_TIMEOUT_MS);
+      const cancelTimer = getSystem().setTimer(REQUEST_TIMEOUT_MS, () => late.abort());
       const response = await open('GET', path, undefined, AbortSignal.any([signal, late.signal]))
         .catch((error: unknown) => {
           throw late.signal.aborted
             ? new AgentFailure(director, { kind: 'timeout', afterMs: REQUEST_TIMEOUT_MS })
             : error;
         })
-        .finally(() => clearTimeout(timer));
+        .finally(cancelTimer);
       if (response.statusCode !== 200) {
         const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
         const result = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };

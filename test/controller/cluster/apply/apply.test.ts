@@ -84,7 +84,7 @@ describe('apply', () => {
           const [one, other] = [cluster.host(name), alone.host(name)];
           expect(one.addresses).toEqual(other.addresses);
           expect(one.rules).toEqual(other.rules);
-          expect([one.via, one.isTunnelUp]).toEqual([other.via, other.isTunnelUp]);
+          expect([one.via, one.linksUp]).toEqual([other.via, other.linksUp]);
           expect(one.sysctls.get('net.ipv4.conf.all.arp_ignore')).toBe(
             other.sysctls.get('net.ipv4.conf.all.arp_ignore'),
           );

@@ -15,10 +15,10 @@ async function destroy(cluster: SimulatedCluster, name: string, only?: readonly 
 
 /** Returns the observable state of a host. */
 function getHostState(cluster: SimulatedCluster, name: string) {
-  const { addresses, rules, files, active, enabled, via, isTunnelUp, sysctls } = cluster.host(name);
+  const { addresses, rules, files, active, enabled, via, linksUp, sysctls } = cluster.host(name);
   const own = [...sysctls].filter(([key]) => /arp_/.test(key) && !/^net.ipv4.vs/.test(key));
   const paths = [...files.keys()].filter((path) => !path.startsWith('/var/lib/lvs-agent/'));
-  return { addresses, rules, paths, active, enabled, via, isTunnelUp, own };
+  return { addresses, rules, paths, active, enabled, via, linksUp, own };
 }
 
 describe('destroy', () => {

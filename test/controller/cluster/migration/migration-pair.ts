@@ -14,6 +14,7 @@ import {
 } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../../../src/controller/host/desired/keepalived-peer-config.ts';
+import { withSystem } from '../../../../src/controller/system.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
@@ -94,11 +95,12 @@ export class MigrationPair {
       absent: [],
       emit: () => {},
       stopping: () => false,
-      releaseBuilder: fakeReleaseBuilder,
     };
     const others = hosts.filter((candidate) => candidate !== host);
     const { config, allowsFault } = this;
-    const ended = await migrate({ config, keepalived, migration, run, host, others, allowsFault, waitMs: 0 });
+    const ended = await withSystem({ releaseBuilder: fakeReleaseBuilder }, () =>
+      migrate({ config, keepalived, migration, run, host, others, allowsFault, waitMs: 0 }),
+    );
     return left <= 0 ? 'cut' : ended;
   }
 
