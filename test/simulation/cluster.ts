@@ -1,4 +1,6 @@
 /** A simulated site: directors, realservers, a router and clients. It knows what really works, without asking an agent. */
+import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
+import { buildDesiredHosts } from '../../src/controller/host/desired/compute-desired-state.ts';
 import {
   BIRD_LEASE_PROTOCOL,
   LAST_RESORT_INTERFACE,
@@ -6,26 +8,35 @@ import {
   toBirdProtocol,
 } from '../../src/model/config/bgp.ts';
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../src/model/config/peer-sync-settings.ts';
+import { RELEASE_NAMES } from '../controller/cluster/simulated-machine.ts';
 import { Director } from './director.ts';
-import { editTopology } from './edits.ts';
+import { editTopology, findValidConfig } from './edits.ts';
 import { Network, toSegment } from './network.ts';
 import { createRandom } from './random.ts';
+import { RealserverHost } from './realserver-host.ts';
 import { listGroups } from './services.ts';
-import { GATEWAY, hasTypo, MACHINES, REPORTED_WEIGHT, toMachine } from './site.ts';
+import { CLIENT, GATEWAY, hasTypo, MACHINES, REPORTED_WEIGHT, toMachine } from './site.ts';
 import { buildTopology, DEFAULT_SETTINGS, loadConfig } from './topology.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 export const TICK_MS = 500;
 /** How long a neighbour keeps the MAC of a director that does not answer. It never forgets one that is still there. */
 export const ARP_TIMEOUT_MS = 10_000;
-const CLIENT = '198.51.100.7';
+const EPOCH_MS = 1_800_000_000_000;
 const LARGE_TABLE_LISTING_MS = 35_000;
 
 export class Cluster {
   readonly time = new VirtualTime();
+  readonly clock = { now: () => this.time.nowMs, wall: () => Math.floor(EPOCH_MS + this.time.nowMs) };
   readonly settings;
   readonly network: Network;
   readonly directors: Director[];
+  readonly machines = new Map(Object.keys(MACHINES).map((name) => [name, new RealserverHost(this, name)]));
+  /** The releases of `maintain` by name, each as `{flaw, lifeS, reboots}`. */
+  readonly releases = new Map();
+  /** The hash of each configuration with a typo, and that of its correction. */
+  readonly mistakes = new Map();
+  isProvisioned = false;
   /** The first VIP of each instance or announcement that has clients. The others move with it. */
   readonly vips: string[];
   readonly lines = [];
@@ -36,7 +47,7 @@ export class Cluster {
   /** Each function gives the fault of a director's proxy, `dead` or `frozen`, if it has one. */
   readonly proxyFaults = new Set();
   /** The newest entry names the realserver that has the role. */
-  readonly primaries = new Set([{ name: 'api1' }]);
+  readonly primaries = new Set();
   /** The newest topology that an operator has begun to install, and its configuration. */
   topology;
   stored;
@@ -50,6 +61,13 @@ export class Cluster {
   onFlush = (_director, _service, _destination) => {};
   onTopology = (_config) => {};
   onCommand = (_director, _program) => {};
+  /** Gets each request of lvsctl to an agent. It may return a function that is told whether the agent has accepted it. */
+  onRequest = (_director, _request, _lvsctl) => undefined;
+  /** lvsctl has stopped or started a program. It gets the director whose configuration may have been replaced. */
+  onHostChange = (_director?) => {};
+  onWork = (_host) => {};
+  onCrash = (_host) => {};
+  onArpLeak = (_host) => {};
   readonly random;
   readonly #answeredMs = new Map();
 
@@ -57,8 +75,12 @@ export class Cluster {
     this.settings = { ...DEFAULT_SETTINGS, ...settings };
     this.random = createRandom(seed).next;
     this.listingMs = this.settings.hasLargeTable ? LARGE_TABLE_LISTING_MS : 0;
-    const { tree, texts } = editTopology(buildTopology(this.settings), this.settings.edits);
-    this.setTopology(tree, loadConfig(tree), texts);
+    const { topology, edits, primary } = this.settings;
+    const { tree, texts } = topology
+      ? { tree: topology, texts: [] }
+      : editTopology(buildTopology(this.settings), edits);
+    this.setTopology(tree, texts);
+    this.primaries.add({ name: primary });
     this.network = new Network(this.time, this.random);
     this.directors = this.network.directors;
     for (const _ of this.stored.config.directors)
@@ -67,10 +89,32 @@ export class Cluster {
     this.#tick();
   }
 
-  setTopology(topology, stored, edits) {
+  setTopology(topology, edits = []) {
+    const stored = loadConfig(topology, (this.stored?.generation ?? 0) + 1);
     Object.assign(this, { topology, stored });
-    this.edits.push(...edits.map((text) => `generation ${stored.generation}: ${text}`));
+    this.edits.push(...edits.map((text) => `topology ${stored.generation}: ${text}`));
     this.onTopology(stored.config);
+  }
+
+  /** Does what the first `apply` has done beside the agents. Only a story with commands needs that. */
+  provision() {
+    if (this.isProvisioned) return;
+    this.isProvisioned = true;
+    const [config, { hash }] = [findValidConfig(this.topology), this.stored];
+    const shared = { digest: sha256Hex, configHash: hash, exchange: null, pins: [], releases: { x64: RELEASE_NAMES } };
+    for (const wanted of buildDesiredHosts(config)) {
+      const fallbackAddress = config.realservers.find(({ name }) => name === wanted.host)?.rips[0];
+      this.findHost({ name: wanted.host, fallbackAddress }).provision(wanted, shared);
+    }
+  }
+
+  get hosts() {
+    return [...this.directors.map(({ host }) => host), ...this.machines.values()];
+  }
+
+  /** Returns the host that SSH reaches with these settings. */
+  findHost({ name, fallbackAddress }) {
+    return this.machines.get(toMachine(fallbackAddress)) ?? this.directors.find((own) => own.name === name).host;
   }
 
   get primary() {
@@ -105,6 +149,7 @@ export class Cluster {
     if (!isReachable) await sleep(timing.timeoutMs);
     const machine = toMachine(path?.address ?? address);
     const member = { machine, hasRole: check.role, isChecked: !check.role, hasTypo: hasTypo(check) };
+    if (path) Object.assign(member, { isCheckedViaVip: true, path: [path.mode, address] });
     if (!isReachable || !this.passes(director, member))
       return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
     if (check.role) director.kernel?.roleHolders.add(machine);
@@ -115,8 +160,14 @@ export class Cluster {
   passes(director, member) {
     const { machine, isChecked, hasRole, hasTypo } = member;
     if (hasTypo || !this.hasRole(member) || ((isChecked || hasRole) && !this.works(director, machine))) return false;
+    if (member.isCheckedViaVip && !this.answers(member)) return false;
     for (const broken of this.brokenPages) if (isChecked && broken.includes(machine)) return false;
     return true;
+  }
+
+  /** Whether the member's machine is set up for the requests that IPVS forwards. */
+  answers({ machine, path }) {
+    return this.machines.get(machine)?.answers(...path) ?? true;
   }
 
   /** Whether the member has the role, or needs none. */
@@ -125,10 +176,12 @@ export class Cluster {
   }
 
   askBird(director, command) {
-    if (command === 'show bfd sessions') return [];
+    const { peers } = this.topology.bgp;
+    if (command === 'show bfd sessions')
+      return this.reachesClients(director) ? Object.values(peers).map(({ address }) => `${address} eth1 Up 12:00`) : [];
     const state = this.reachesClients(director) ? 'up 12:00:00.000 Established' : 'start 12:00:00.000 Active';
     if (command === 'show protocols')
-      return Object.keys(this.topology.bgp.peers).map((peer) => `${toBirdProtocol(peer)} BGP --- ${state}`);
+      return Object.keys(peers).map((peer) => `${toBirdProtocol(peer)} BGP --- ${state}`);
     const leases = Object.keys(director.kernel.announcementNetwork.on(LEASE_INTERFACE));
     return leases.map(
       (vip) => `${vip}/${vip.includes(':') ? 128 : 32} unicast [${BIRD_LEASE_PROTOCOL} 12:00:00.000] * (240)`,
@@ -143,10 +196,11 @@ export class Cluster {
   exchanges(one, other) {
     const hasSameTime = Math.abs(one.clockErrorMs - other.clockErrorMs) < MAX_PEER_CLOCK_SKEW_MS;
     const isConnected = this.network.connects(one.name, other.name, 'eth1', 'peer-sync');
-    return one.isRunning && other.isRunning && hasSameTime && isConnected;
+    return [one, other].every((own) => own.isRunning && own.knowsAddresses) && hasSameTime && isConnected;
   }
 
-  works({ name }, realserver) {
+  works({ name, host }, realserver) {
+    if (host.isBroken || this.machines.get(realserver)?.isServing === false) return false;
     for (const refuses of this.outages) if (refuses(name, realserver)) return false;
     return realserver !== undefined && this.network.connects(name, 'realservers', 'eth2');
   }
@@ -185,10 +239,22 @@ export class Cluster {
     );
   }
 
+  /** Adds the realservers that have left the configuration, but still get new connections. */
+  listTargets(director, service) {
+    const { kernelKeys, members, sorry, config } = service;
+    const former = (director.kernel?.ipvs.list(kernelKeys[0]) ?? []).flatMap(
+      ({ destination: { address, weight, forward } }) =>
+        weight === 0 || [...members, sorry].some((own) => own?.address === address) || !toMachine(address)
+          ? []
+          : { machine: toMachine(address), path: [forward, config.listen[0].address] },
+    );
+    return [...this.listServing(director, service), ...former];
+  }
+
   /** Whether the director's proxy answers, and each service of the VIP has a working realserver in its table. */
   forwards(director, vip) {
     const isUsable = (member) => this.hasRole(member) && this.works(director, member.machine);
-    const hasRealservers = director.listServices(vip).every((own) => this.listServing(director, own).some(isUsable));
+    const hasRealservers = director.listServices(vip).every((own) => this.listTargets(director, own).some(isUsable));
     return hasRealservers && this.getProxyState(director) === 'up';
   }
 
@@ -201,10 +267,39 @@ export class Cluster {
     return hops.length > 0 && hops.every(serves);
   }
 
+  /** Returns why some clients fail, or undefined if all are served. */
+  findFailure() {
+    for (const vip of this.vips) {
+      if (!this.isServed(vip)) return `${vip} is not served`;
+      for (const hop of this.listNextHops(vip))
+        for (const service of hop.listServices(vip)) {
+          const isWell = (own) => this.works(hop, own.machine) && this.hasRole(own) && this.answers(own);
+          const failing = this.listTargets(hop, service).find((own) => !isWell(own));
+          if (failing) return `the clients that ${hop.name} sends to ${failing.machine} on ${service.id} fail`;
+        }
+    }
+    return undefined;
+  }
+
+  /** Opens a connection as a client does. */
+  tryConnect(address, port) {
+    const isOwn = ({ config }) => config.listen.some((own) => own.address === address && own.port === port);
+    const isAccepted = this.vips.some((vip) =>
+      this.listNextHops(vip).some((hop) => {
+        const service = hop.kernel && this.reachesClients(hop) && hop.accepts(vip) && hop.listServices(vip).find(isOwn);
+        return (
+          service && this.listTargets(hop, service).some((own) => this.works(hop, own.machine) && this.answers(own))
+        );
+      }),
+    );
+    return { error: isAccepted ? null : 'timed out after 2 s', isRefused: false };
+  }
+
   #tick() {
     this.time.after(TICK_MS, () => this.#tick());
     for (const { vips } of this.stored.config.instances) this.#resolve(vips[0].address);
     if (this.settings.hasClients) for (const vip of this.vips) this.#sendRequests(vip);
+    for (const { kernel } of this.directors) kernel?.ipvs.endSessions(this.time.nowMs);
     this.onTick();
   }
 
@@ -228,8 +323,10 @@ export class Cluster {
     for (const hop of this.listNextHops(vip).filter(({ name }) => this.network.passes('router', name, 'eth1'))) {
       hop.receive('eth1', CLIENT, vip);
       if (!hop.accepts(vip)) continue;
-      for (const { kernelKeys } of hop.listServices(vip))
-        for (const key of kernelKeys) hop.kernel.ipvs.countPacket(key);
+      for (const service of hop.listServices(vip)) {
+        for (const key of service.kernelKeys) hop.kernel.ipvs.countPacket(key);
+        for (const { machine } of this.listTargets(hop, service)) this.machines.get(machine).clientMs = this.time.nowMs;
+      }
     }
   }
 }

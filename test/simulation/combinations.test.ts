@@ -16,8 +16,11 @@ const reverse = ({ services }) => services.web.realservers.reverse();
 const outage = (atS, forS, ...realservers) => ({ type: 'outage', atS, forS, realservers });
 const restart = (atS) => ({ type: 'restart', director: 1, atS, forS: 1 });
 const drain = (realserver, atS, forS) => ({ type: 'drain', realserver, atS, forS });
-/** `mistake` is in the first run only. */
-const trial = (edit, more) => ({ type: 'trial', atS: 1, forS: 70, requests: 20, edits: edit ? [edit] : [], ...more });
+/** `mistake` is in the first run only, which dies after `requests` requests to an agent. */
+const trial = (edit, { requests, ...more } = {}) => {
+  const interruption = requests && { changes: requests };
+  return { type: 'trial', atS: 1, forS: 70, interruption, edits: edit ? [edit] : [], ...more };
+};
 const breakRole = ({ services }) => Object.assign(services.api.checks[1], { tcp: CLOSED_PORT });
 
 describe('the state of a realserver', () => {
@@ -142,7 +145,7 @@ it.each([
 
 it.each(['0s', '1s'])('keeps a leaving realserver that joins again, with a removal after %s', async (after) => {
   const settings = setWeb({ on_fail: { action: 'remove', after }, checks: [{ tcp: 80, warmup: '10s' }] });
-  const apply = (atS, edit) => ({ type: 'apply', atS, forS: 1, count: 1, edits: [edit] });
+  const apply = (atS, edit) => ({ type: 'apply', atS, forS: 30, count: 1, edits: [edit] });
   const leave = apply(15, ({ services }) => services.web.realservers.shift());
   const join = apply(17, ({ services }) => services.web.realservers.push({ name: 'web1' }));
   const log = await play({ directors: 1, edits: [settings] }, leave, join);
@@ -174,7 +177,7 @@ describe('a reset', () => {
   });
 
   it('comes from a changed role check once that is confirmed', async () => {
-    const slower = ({ services }) => Object.assign(services.api.checks[1], { timeout: '2s' });
+    const slower = ({ services }) => Object.assign(services.api.checks[1], { timeout: '900ms' });
     const log = await play({ hasPools: true }, trial(slower), {
       type: 'switchover',
       atS: 40,
@@ -235,12 +238,12 @@ describe('a trial', () => {
   );
 
   it.each([
-    ['lvsctl on the BACKUP', 2, 'operator: lb2 fails'],
+    ['lvsctl on the BACKUP', 2, 'apply refused'],
     ['the agent of a single director', 1, 'service api lost its quorum'],
   ])('that breaks a check while no realserver has the role is undone by %s', async (_who, directors, text) => {
     const mistake = ({ services }) => Object.assign(services.api.checks[0], { tcp: CLOSED_PORT });
     const election = { type: 'switchover', primary: 'no realserver', atS: 0, forS: 30 };
-    const requests = directors === 1 ? 1 : 20;
+    const requests = directors === 1 ? 1 : undefined;
     expect(await play({ directors, hasPools: true }, election, trial(null, { mistake, requests, atS: 15 }))).toContain(
       text,
     );
@@ -258,13 +261,13 @@ describe('a trial', () => {
 
     it.each([1, 2])('is not confirmed, with %i directors', async (directors) => {
       const log = await play({ directors, hasPools: true }, fault, trial(null, { mistake, atS: 15 }));
-      expect(log).toMatch(/fails: no realserver of service api passes its changed (role )?check/);
+      expect(log).toMatch(/error: no realserver of service api passes its changed (role )?check/);
     });
 
     it('is not confirmed at the second attempt either', async () => {
       const attempts = [10, 25].map((atS) => trial(null, { mistake, atS, forS: 60 }));
       const log = await play({ directors: 1, hasPools: true }, { ...fault, forS: 50 }, ...attempts);
-      expect(log.match(/fails: no realserver of service api passes/g)).toHaveLength(2);
+      expect(log.match(/error: no realserver of service api passes/g)).toHaveLength(2);
     });
 
     it('is undone by the agent when the confirmed check passes again', async () => {
@@ -273,13 +276,13 @@ describe('a trial', () => {
     });
 
     it('stays if the new check is right', async () => {
-      const story = trial(change({ timeout: '2s' }), { atS: 15, requests: 1, forS: 40 });
+      const story = trial(change({ timeout: '900ms' }), { atS: 15, requests: 1, forS: 40 });
       expect(await play({ directors: 1, hasPools: true }, fault, story)).not.toContain('lost its quorum (');
     });
 
     it('is confirmed if the previous check has never passed either', async () => {
       const repair = trial(change({ tcp: [80, ROLE_PORT][index] }), { atS: 15 });
-      expect(await play({ hasPools: true, edits: [mistake] }, fault, repair)).not.toContain('fails:');
+      expect(await play({ hasPools: true, edits: [mistake] }, fault, repair)).not.toContain('apply refused');
     });
   });
 

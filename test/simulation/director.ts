@@ -1,4 +1,5 @@
 /** One simulated machine: its disk, its fake kernel, and the two real programs of the agent. */
+import { dirname } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { memfs } from 'memfs';
 import { routeRequest } from '../../src/agent/api/routes.ts';
@@ -6,6 +7,7 @@ import { Journal } from '../../src/agent/runtime/journal.ts';
 import { Supervisor } from '../../src/agent/supervisor.ts';
 import { startVrrpProcess } from '../../src/agent/vrrp/process/main.ts';
 import { OverloadGuard } from '../../src/agent/vrrp/process/overload-guard.ts';
+import { AGENT_PATHS } from '../../src/controller/host/desired/agent-units.ts';
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
 import { FakeAddresses } from '../agent/kernel/fakes/fake-addresses.ts';
 import { FakeAnnouncementNetwork } from '../agent/kernel/fakes/fake-announcement-network.ts';
@@ -16,26 +18,33 @@ import { FakeMacvlans } from '../agent/kernel/fakes/fake-macvlans.ts';
 import { FakeServiceManager } from '../agent/kernel/fakes/fake-service-manager.ts';
 import { FakeSysctls } from '../agent/kernel/fakes/fake-sysctls.ts';
 import { KEY, keyText } from '../agent/peer-sync/directors-fixture.ts';
+import { RELEASE_NAMES } from '../controller/cluster/simulated-machine.ts';
+import { DirectorHost } from './director-host.ts';
 import { IpvsWithSessions } from './kernel.ts';
 import { createStreams, toSegment } from './network.ts';
 import { readConfig } from './services.ts';
 import { hasTypo, VIP } from './site.ts';
 import { Process } from './virtual-time.ts';
 
-const [CONFIG, HANDOVER] = ['/state/config.json', '/run/handover'];
-const KEY_FILE = '/state/exchange.key';
+const { config: CONFIG, handover: HANDOVER, exchangeKey: KEY_FILE } = AGENT_PATHS;
+const [STATE_FOLDER, RUNTIME_FOLDER] = [CONFIG, HANDOVER].map((path) => dirname(path));
 const NO_FILE = Object.assign(new Error('ENOENT: no such file'), { code: 'ENOENT' });
-const EPOCH_MS = 1_800_000_000_000;
 /** The monotonic clock starts again at each boot, and the agent starts this much later. */
 const UPTIME_MS = 20_000;
 /** A slow kernel lists one page of its connection table in this time. */
 const PAGE_MS = 5_000;
+
+const readAddress = ({ directors }, self) =>
+  directors.find(({ name }) => name === self).dips.find(({ address }) => address.startsWith('10.9.0.')).address;
 
 export class Director {
   readonly name: string;
   readonly mac: Uint8Array;
   readonly macText: string;
   readonly fs;
+  readonly host: DirectorHost;
+  /** The IPv4 address of eth1. */
+  address: string;
   /** The running process of `supervisor` and of `vrrp`. */
   readonly processes = {};
   /** undefined without power. */
@@ -62,6 +71,7 @@ export class Director {
     this.name = `lb${number}`;
     this.mac = Uint8Array.of(2, 0, 0, 0, 0, number);
     this.macText = `02:00:00:00:00:0${number}`;
+    this.address = readAddress(stored.config, this.name);
     const files = { [CONFIG]: JSON.stringify({ ...stored, self: this.name }), [KEY_FILE]: keyText(KEY) };
     this.#stored = { ...stored, self: this.name, config: selectDirectorConfig(stored.config, this.name) };
     this.fs = memfs(files).fs;
@@ -76,22 +86,23 @@ export class Director {
       if (!this.isDiskFull || flags === 'r' || path.startsWith('/run/')) return openSync(path, flags, mode);
       throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
     };
+    this.host = new DirectorHost(cluster, this);
   }
 
   readonly clock = {
     now: () => this.#cluster.time.nowMs - this.#bootMs + UPTIME_MS,
-    wall: () => Math.floor(EPOCH_MS + this.#cluster.time.nowMs + this.clockErrorMs),
+    wall: () => this.#cluster.clock.wall() + this.clockErrorMs,
   };
 
   powerOn() {
     this.#bootMs = this.#cluster.time.nowMs;
     this.fs.rmSync('/run', { recursive: true, force: true });
-    this.fs.mkdirSync('/run');
+    this.fs.mkdirSync(RUNTIME_FOLDER, { recursive: true });
     const addresses = new FakeAddresses(this.clock);
     addresses.setLink({ index: 1, name: 'lo' });
     for (const [index, name] of ['eth1', 'eth2'].entries()) {
       addresses.setLink({ index: index + 2, name, mac: this.macText });
-      const address = `10.9.${index}.${this.#number}`;
+      const address = index === 0 ? this.address : `10.9.1.${this.#number}`;
       addresses.add({ interface: name, address, prefixLength: 24, scope: 'global', validSeconds: null });
       const address6 = `${index === 0 ? 'fd09' : 'fd09:1'}::${this.#number}`;
       addresses.add({ interface: name, address: address6, prefixLength: 64, scope: 'global', validSeconds: null });
@@ -118,6 +129,15 @@ export class Director {
   powerOff() {
     for (const program of ['supervisor', 'vrrp']) this.kill(program);
     this.kernel = undefined;
+    this.host.losePower();
+  }
+
+  /** Gives eth1 another IPv4 address. */
+  renumber(address) {
+    const target = { interface: 'eth1', prefixLength: 24 };
+    this.kernel?.addresses.remove({ ...target, address: this.address });
+    this.kernel?.addresses.add({ ...target, address, scope: 'global', validSeconds: null });
+    this.address = address;
   }
 
   kill(program) {
@@ -184,11 +204,31 @@ export class Director {
 
   /** Whether the configuration to which a trial would return has a typo. */
   get hadTypo() {
-    return this.#latest.components.activeConfig.trial.confirmed.hash.endsWith('typo');
+    return this.#cluster.mistakes.has(this.#latest.components.activeConfig.trial.confirmed.hash);
+  }
+
+  /** Whether its configuration has all directors at their addresses. */
+  get knowsAddresses() {
+    return this.#cluster.directors.every(({ name, address }) => readAddress(this.stored.config, name) === address);
+  }
+
+  /** The holds on its disk, which include those that have no effect at the moment. */
+  get savedHolds() {
+    return this.fs.existsSync(AGENT_PATHS.holds) ? JSON.parse(this.fs.readFileSync(AGENT_PATHS.holds, 'utf8')) : [];
+  }
+
+  get overrides() {
+    return this.#latest?.components.overrides.all ?? [];
+  }
+
+  get isWithdrawn() {
+    return (
+      this.#cluster.settings.kind === 'bgp' && this.answers && this.supervisor.state().bgp?.withdrawal !== undefined
+    );
   }
 
   isDrained(name) {
-    return this.#latest?.components.overrides.all.some(({ realserver }) => realserver === name) === true;
+    return this.overrides.some(({ realserver }) => realserver === name);
   }
 
   getHealth(service) {
@@ -235,14 +275,14 @@ export class Director {
     process.onExit(() => system.addresses.close());
     this.fs.rmSync(HANDOVER, { recursive: true, force: true });
     this.#stopVrrp = startVrrpProcess(
-      { config: CONFIG, socket: '/run/vrrp.sock', protections: '/state/hmac.json' },
+      { config: CONFIG, socket: AGENT_PATHS.vrrpSocket, protections: `${STATE_FOLDER}/hmac.json` },
       {
         ...system,
         listen,
         macvlans: new FakeMacvlans(system.addresses),
         routes: { add: () => 'present', removeOthers: () => [] },
         log: (_level, message, fields) => this.#cluster.log(`${this.name} vrrp: ${message} ${JSON.stringify(fields)}`),
-        release: 'aa',
+        release: RELEASE_NAMES.hash,
       },
       new FakeServiceManager(),
       new OverloadGuard({ measureLoad: () => 0 }),
@@ -327,10 +367,10 @@ export class Director {
         await sleep(state === 'frozen' ? timeoutMs : 10);
         return state === 'up' ? undefined : `the proxy is ${state}`;
       },
-      release: { hash: 'aa', version: 'development' },
+      release: { hash: RELEASE_NAMES.hash, version: 'development' },
       configPath: CONFIG,
-      stateFolder: '/state',
-      runtimeFolder: '/run',
+      stateFolder: STATE_FOLDER,
+      runtimeFolder: RUNTIME_FOLDER,
       sysctlFile: '/sysctl.conf',
       handoverMark: HANDOVER,
     });

@@ -1,10 +1,9 @@
 /** Makes random, valid edits to a topology. The same edits build a cluster and change it later. */
 import fc from 'fast-check';
-import { findVrrpIncompatibilities, getVrrpParameters } from '../../src/model/config/vrrp-compatibility.ts';
+import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { getCompanions, isSettable, KEYS, listValues } from './keys.ts';
 import { createRandom } from './random.ts';
-import { CLOSED_PORT, MACHINES, NOBODY, TYPO, toMachine, VIP } from './site.ts';
-import { loadConfig } from './topology.ts';
+import { CLOSED_PORT, MACHINES, NOBODY, TYPO, toMachine } from './site.ts';
 
 /** How often an edit is drawn again if the topology is invalid with it. */
 const ATTEMPTS = 3;
@@ -180,12 +179,11 @@ export function anyEdits(maxLength, reshapes) {
 /**
  * Returns the edited tree, and what the edits have done. An edit that cannot be made valid is left out.
  * @param edits - each is `{name, seed}`, or a function that changes the tree
- * @param isAllowed - a further condition for the configuration
  */
-export function editTopology(tree, edits, isAllowed = (_config) => true) {
+export function editTopology(tree, edits) {
   const texts = [];
   for (const edit of edits) {
-    const edited = typeof edit === 'function' ? callEdit(tree, edit) : drawEdit(tree, edit, isAllowed);
+    const edited = typeof edit === 'function' ? callEdit(tree, edit) : drawEdit(tree, edit);
     tree = edited?.tree ?? tree;
     if (edited?.text) texts.push(edited.text);
   }
@@ -198,36 +196,29 @@ function callEdit(tree, edit) {
   return { tree: edited };
 }
 
-function drawEdit(tree, { name, seed }, isAllowed) {
+function drawEdit(tree, { name, seed }) {
   const random = createRandom(seed);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const edited = tryEdit(tree, name, random);
-    const config = edited && findValidConfig(edited.tree);
-    if (config && isAllowed(config)) return edited;
+    if (edited && findValidConfig(edited.tree)) return edited;
   }
   return undefined;
 }
 
 export function findValidConfig(tree) {
   try {
-    return loadConfig(tree).config;
+    return storedConfig(JSON.stringify(tree)).config;
   } catch (error) {
     if (!error.message.includes('"severity"')) throw error;
     return undefined;
   }
 }
 
-/** Lists the first VIP of each instance whose directors cannot hear each other while they have these configurations. */
-export function listIncompatibleVips(one, other) {
-  return one.instances.flatMap((instance) => {
-    const [{ address }] = instance.vips;
-    const same = other.instances.find(({ vips }) => vips[0].address === address);
-    return findVrrpIncompatibilities(getVrrpParameters(instance), getVrrpParameters(same)).length > 0 ? address : [];
-  });
+/** Gives the first realserver a weight that it has not had. */
+export function newWeight({ realservers }) {
+  const [first] = Object.values(realservers);
+  first.weight = (first.weight ?? 1) + 1;
 }
-
-/** rollout.ts can hold only the first instance. */
-export const canBeRolledOut = (before) => (config) => listIncompatibleVips(before, config).every((vip) => vip === VIP);
 
 /**
  * Returns an edit that makes a check or a tracker fail.

@@ -1,10 +1,10 @@
 /**
- * The faults and commands of a story. `begin` returns the function that ends the fault. `isHarmless` marks those that
+ * The faults of a story. `begin` returns the function that ends the fault. `isHarmless` marks those that
  * must move nothing, and `isShared` those that all directors see. `needs` names the setting without which the fault
  * cannot happen.
  */
 import fc from 'fast-check';
-import { anyEdits } from './edits.ts';
+import { COMMANDS } from './commands.ts';
 
 const director = fc.integer({ min: 1, max: 4 });
 const program = fc.constantFrom('supervisor', 'vrrp');
@@ -19,13 +19,6 @@ const TRAFFIC = {
   'peer sync': ({ protocol }) => protocol === 'peer-sync',
 };
 const GROUPS = [['web1', 'web2', 'web3', 'api1'], ['web1', 'web2', 'web3'], ['api1'], ['web1', 'web2'], ['web3']];
-
-const change = {
-  edits: anyEdits(3, 5),
-  typo: fc.noShrink(fc.oneof({ weight: 1, arbitrary: fc.constant(0) }, { weight: 3, arbitrary: fc.nat() })),
-};
-const describeChange = ({ changesVrid, hasTypo }) =>
-  `a change${changesVrid ? ' with a new VRID' : ''}${hasTypo ? ' with a typo' : ''}`;
 
 function include(set, item) {
   set.add(item);
@@ -177,10 +170,13 @@ export const FAULTS = {
   switchover: {
     needs: 'hasPools',
     weight: 6,
-    fields: { primary: fc.constantFrom('web3', 'web3', 'api1', 'no realserver') },
+    fields: { primary: fc.constantFrom('web3', 'web3', 'api1', 'no realserver'), isLasting: fc.boolean() },
     isShared: true,
-    describe: ({ primary }) => `${primary} has the role`,
-    begin: ({ cluster, primary }) => include(cluster.primaries, { name: primary }),
+    describe: ({ primary, isLasting }) => `${primary} has the role${isLasting ? ', for good if it can' : ''}`,
+    begin({ cluster, primary, isLasting }) {
+      const end = include(cluster.primaries, { name: primary });
+      return isLasting && cluster.machines.has(primary) ? () => {} : end;
+    },
   },
   proxy: {
     weight: 6,
@@ -203,75 +199,59 @@ export const FAULTS = {
     fields: { director, isLocal: fc.boolean(), realserver: fc.constantFrom('web1', 'web3', 'web3', 'api1') },
     isShared: true,
     describe: ({ own, isLocal, realserver }) => `${realserver} is drained${isLocal ? ` through ${own.name}` : ''}`,
-    begin: ({ cluster, operator, own, isLocal, realserver }) =>
-      operator.order('drain', realserver, isLocal ? [own] : cluster.directors),
+    begin: ({ cluster, orders, own, isLocal, realserver }) =>
+      orders.give('drain', realserver, isLocal ? [own] : cluster.directors),
   },
   block: {
     needs: 'hasServices',
     fields: { director, isLocal: fc.boolean() },
     isHarmless: true,
     describe: ({ own, isLocal }) => `a client is blocked${isLocal ? ` through ${own.name}` : ''}`,
-    begin: ({ cluster, operator, own, isLocal }) =>
-      operator.order('block', '203.0.113.7', isLocal ? [own] : cluster.directors),
+    begin: ({ cluster, orders, own, isLocal }) =>
+      orders.give('block', '203.0.113.7', isLocal ? [own] : cluster.directors),
   },
   hold: {
     fields: { director },
     describe: ({ cluster, own }) => `${own.name} is ${cluster.settings.kind === 'bgp' ? 'withdrawn' : 'held'}`,
-    begin: ({ cluster, operator, own }) =>
-      operator.order(cluster.settings.kind === 'bgp' ? 'withdrawal' : 'hold', own.name, [own]),
+    begin: ({ cluster, orders, own }) =>
+      orders.give(cluster.settings.kind === 'bgp' ? 'withdrawal' : 'hold', own.name, [own]),
   },
   handOver: {
     fields: {},
     maxS: 1,
     describe: () => 'an operator asks the MASTER to hand over',
-    begin({ operator }) {
-      operator.handOver();
+    begin({ orders }) {
+      orders.handOver();
       return () => {};
     },
   },
-  apply: {
-    weight: 4,
-    fields: {
-      ...change,
-      changesVrid: fc.boolean(),
-      hasTypo: fc.constantFrom(false, false, false, true),
-      count: fc.constantFrom(1, 1, 1, 2, 4),
-    },
-    describe: (fault) => `only ${fault.count} of the directors have ${describeChange(fault)}`,
-    begin: (fault) => fault.operator.rollouts.apply(fault),
-  },
-  trial: {
-    weight: 7,
-    fields: {
-      ...change,
-      changesVrid: fc.constantFrom(false, false, false, true),
-      hasTypo: fc.boolean(),
-      // The next apply ends the trial, so it must often come after the agent's own time limit.
-      forS: fc.oneof(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 65, max: 110 })),
-      requests: fc.constantFrom(1, 1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 12),
-    },
-    describe: (fault) => `an apply of ${describeChange(fault)} dies after ${fault.requests} requests`,
-    begin: (fault) => fault.operator.rollouts.apply(fault),
-  },
+  ...COMMANDS,
 };
 
 /** Short faults end before the agents have reacted, and long ones outlast the time bounds of the promises. */
 const seconds = fc.oneof(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 80 }));
 
-function anyOf(entries) {
+function anyOf(entries, maxLength = 6) {
   const toRecord = (type, fields) =>
     fc.record({ type: fc.constant(type), atS: fc.nat(60).map((halves) => halves / 2), forS: seconds, ...fields });
   const fault = fc.oneof(
     ...entries.map(([type, { weight = 1, fields }]) => ({ weight, arbitrary: toRecord(type, fields) })),
   );
-  return fc.array(fault, { minLength: 1, maxLength: 6, size: 'max' });
+  return fc.array(fault, { minLength: 1, maxLength, size: 'max' });
 }
 
-/** Most faults excuse a move, so some stories have none of those. */
+/** Most faults excuse a move or a failed client, so some stories have none of those. */
 export function anyFaults(settings) {
   const possible = Object.entries(FAULTS).filter(([, { needs }]) => needs === undefined || settings[needs]);
   return fc.oneof(
     { weight: 6, arbitrary: anyOf(possible) },
+    {
+      weight: 2,
+      arbitrary: anyOf(
+        possible.filter(([type]) => type in COMMANDS),
+        3,
+      ),
+    },
     { weight: 1, arbitrary: anyOf(possible.filter(([, { isHarmless, isShared }]) => isHarmless || isShared)) },
   );
 }

@@ -4,6 +4,9 @@ import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
 
 export const EXPIRE_NODEST_CONN = 'net.ipv4.vs.expire_nodest_conn';
 
+/** How long a client keeps its connection. */
+export const SESSION_MS = 15_000;
+
 export class IpvsWithSessions extends FakeIpvs {
   /** Called after each batch of changes. */
   onChange = () => {};
@@ -12,6 +15,8 @@ export class IpvsWithSessions extends FakeIpvs {
   readonly #sysctls;
   /** The deleted destinations that have sessions. */
   readonly #trash = new Map();
+  /** Since when each destination with sessions has had no weight. */
+  #idleMs = new Map();
 
   constructor(sysctls) {
     super();
@@ -23,6 +28,28 @@ export class IpvsWithSessions extends FakeIpvs {
     const results = changes.map((change) => this.#applyOne(change));
     this.onChange();
     return (await Promise.all(results)).flat();
+  }
+
+  /** Ends the sessions of the destinations that get no new clients. */
+  endSessions(nowMs) {
+    const before = this.#idleMs;
+    this.#idleMs = new Map();
+    for (const { service, destinations } of this.entries)
+      for (const { destination } of destinations.filter((own) => own.active > 0 && own.destination.weight === 0)) {
+        const keys = [serviceKey(service.id), destinationKey(destination)];
+        const sinceMs = before.get(keys.join()) ?? nowMs;
+        if (nowMs - sinceMs >= SESSION_MS) this.setCounters(...keys, { active: 0 });
+        else this.#idleMs.set(keys.join(), sinceMs);
+      }
+  }
+
+  /** Each destination with a weight also gets a new connection. */
+  override countPacket(service) {
+    for (const { destination, stats } of this.list(service)?.filter((own) => own.destination.weight > 0) ?? [])
+      this.setCounters(service, destinationKey(destination), {
+        stats: { ...stats, connections: stats.connections + 1 },
+      });
+    super.countPacket(service);
   }
 
   countProbe(mark) {

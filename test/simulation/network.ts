@@ -12,6 +12,9 @@ const CONNECT_TIMEOUT_MS = 3_000;
 
 export const toSegment = (address) => (/^(10\.9\.0\.|fd09::)/.test(address) ? 'eth1' : 'eth2');
 
+/** A socket outlives the address that it is bound to. */
+const hasAddress = (director, address) => !address?.startsWith('10.9.0.') || director.address === address;
+
 export class Network {
   /** Each function says whether it drops `{from, to, segment, protocol}`. */
   readonly cuts = new Set();
@@ -63,14 +66,17 @@ export class Network {
 
   /** @param source - the sender's address if the packet is unicast IP */
   #transmit(sender, protocol, segment, isAddressed, deliver, source?) {
+    if (!hasAddress(sender, source)) return;
+    const receives = (socket) =>
+      socket.protocol === protocol && socket.segment === segment && socket.director !== sender && isAddressed(socket);
     for (const socket of this.#sockets) {
-      if (socket.protocol !== protocol || socket.segment !== segment || socket.director === sender) continue;
-      if (!isAddressed(socket)) continue;
+      const address = socket.address ?? socket.addresses?.[0];
+      if (!receives(socket) || !hasAddress(socket.director, address)) continue;
       const passes = this.passes(sender.name, socket.director.name, segment, protocol);
       if (!passes && protocol === 'peer-sync') this.held?.push(() => deliver(socket));
       const delayMs = passes ? this.#drawDelayMs() : Infinity;
       if (delayMs === Infinity) continue;
-      socket.director.receive(segment, source, socket.address ?? socket.addresses?.[0]);
+      socket.director.receive(segment, source, address);
       socket.process.after(delayMs, () => this.#sockets.has(socket) && deliver(socket));
     }
   }

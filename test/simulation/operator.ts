@@ -1,111 +1,96 @@
-/** Sends the requests of lvsctl's commands to the agents, and remembers what they have confirmed. */
-import { HttpError } from '../../src/agent/runtime/http-error.ts';
+/** Runs the jobs of commands.ts, and finishes those that have failed once the faults are over. */
 import type { Cluster } from './cluster.ts';
-import { Rollouts } from './rollout.ts';
-import { VIP } from './site.ts';
+import { toApply } from './commands.ts';
+import { Lvsctl } from './lvsctl.ts';
+import type { Promises } from './promises.ts';
+import { loadConfig } from './topology.ts';
 
-const RETRY_MS = 1_000;
-const OWNER = 'ops';
-
-/** For each kind of order: the requests that give and end it, and whether the agent has saved one that must last. */
-const ORDERS = {
-  drain: {
-    toRequest: (name, isEnd) => [isEnd ? '/v1/undrain' : '/v1/drain', { realservers: [name] }],
-    isSaved: (state) => state.overridesWriteError === undefined,
-  },
-  block: {
-    toRequest: (network, isEnd) => [isEnd ? '/v1/unblock' : '/v1/block', { networks: [network] }],
-    isSaved: (state) => state.blocks.writeError === null,
-  },
-  withdrawal: {
-    toRequest: (_name, isEnd) => [isEnd ? '/v1/announce' : '/v1/withdraw', { force: true }],
-    isSaved: (state) => state.bgp.withdrawal?.writeError === null,
-  },
-  hold: {
-    toRequest: (_name, isEnd) => [isEnd ? '/v1/release' : '/v1/hold', { forMs: 86_400_000 }],
-  },
-};
-
-/** Returns the name that a machine has on a director, if it is a realserver there. */
-export function findName({ setup }, machine) {
-  return setup.services.flatMap(({ members }) => members).find((member) => member.machine === machine)?.name;
-}
+const INSPECTIONS = ['plan', 'doctor'].map((name) => ({ listArguments: () => [name] }));
 
 export class Operator {
   /**
-   * The orders that have not ended on all directors, each as `{kind, subject, confirmed, isEnding}`. `confirmed` has the
-   * directors that have saved it.
+   * The commands that have failed although no fault was left, each as `{job, lvsctl, topology}`. That is right only if
+   * they also fail on a new cluster with this topology.
    */
-  readonly orders = new Set();
-  readonly rollouts: Rollouts;
+  readonly doubts = [];
+  readonly runs: Lvsctl[] = [];
   readonly #cluster: Cluster;
-  #changedMs = -Infinity;
-  #unanswered = 0;
+  readonly #promises: Promises;
+  #unfinished = [];
+  /** The topology that was last applied with success. */
+  #applied;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, promises: Promises) {
     this.#cluster = cluster;
-    this.rollouts = new Rollouts(cluster, (...request) => this.#ask(...request));
+    this.#promises = promises;
+    this.#applied = cluster.topology;
   }
 
-  /** When a request last changed something, or may have. */
-  get changedMs() {
-    return this.#unanswered > 0 ? this.#cluster.time.nowMs : this.#changedMs;
-  }
-
-  /** @returns a function that ends the order. It tries again until every director has answered. */
-  order(kind, subject, directors) {
-    if (this.hasOrder(kind, subject)) return () => {};
-    const { toRequest, isSaved } = ORDERS[kind];
-    const order = { kind, subject, confirmed: new Set(), isEnding: false };
-    const isShared = kind === 'drain' || kind === 'block';
-    const getName = (director) => (kind === 'drain' ? findName(director, subject) : subject);
-    this.orders.add(order);
-    for (const director of directors.filter(getName))
-      void this.#ask(director, ...toRequest(getName(director), false)).then((isDone) => {
-        if (isDone && isSaved?.(director.supervisor.state())) order.confirmed.add(director);
-      });
-    return async () => {
-      order.isEnding = true;
-      const end = async (director) => {
-        const isEnded = () => !getName(director) || this.#ask(director, ...toRequest(getName(director), true));
-        while (director.isDiskFull || !(await isEnded())) await this.#wait();
-      };
-      await Promise.all((isShared ? this.#cluster.directors : directors).map(end));
-      this.orders.delete(order);
-    };
-  }
-
-  hasOrder(kind, subject) {
-    return this.orders.values().some((order) => order.kind === kind && order.subject === subject);
-  }
-
-  /** `lvsctl failover` tests the target first. That is left out where the agents can compare themselves. */
-  handOver() {
+  /** @returns the run after its end, or undefined if the job has nothing to do */
+  async run(job, interruption?) {
     const cluster = this.#cluster;
-    for (const master of cluster.directors.filter((own) => own.holds(VIP))) {
-      const isSafe = (own) => own === master || cluster.exchanges(own, master) || cluster.forwards(own, VIP);
-      if (cluster.directors.every(isSafe)) void this.#ask(master, '/v1/yield', { instance: master.instance });
+    const [argv, { topology = cluster.topology }] = [job.listArguments(cluster), job];
+    if (argv === undefined) return undefined;
+    cluster.provision();
+    const lvsctl = new Lvsctl(cluster, argv, interruption);
+    const hash = job.topology ? loadConfig(topology).hash : cluster.stored.hash;
+    this.#promises.commands.watch(Object.assign(lvsctl, { job, hash, hosts: job.listHosts?.(cluster) ?? [] }));
+    this.runs.push(lvsctl);
+    await lvsctl.start(topology).ended;
+    if (argv[0] === 'apply' && lvsctl.exitCode === 0) this.#applied = topology;
+    return lvsctl;
+  }
+
+  /** Runs the job and its undo. If one of them fails, both wait for the end of the faults. */
+  async complete(job, hasSucceeded = false) {
+    const failures = await this.#runAll(hasSucceeded ? [job.undo] : [job, job.undo]);
+    if (failures.length > 0) this.#unfinished.push(job);
+  }
+
+  /** @param settle - resolves when the cluster has settled */
+  async finish(settle) {
+    if (!this.#cluster.isProvisioned) return;
+    // What one job has left may stand in the way of another one, until that job has run again too.
+    for (const isLast of [false, true]) {
+      await this.#finishApply(isLast).then(settle);
+      for (const job of this.#unfinished.splice(0)) await this.#finishJob(job, isLast).then(settle);
+    }
+    this.#doubt(await this.#runAll(INSPECTIONS));
+  }
+
+  async #finishApply(isLast) {
+    const cluster = this.#cluster;
+    const others = this.#unfinished.filter((job) => job.listArguments(cluster)?.[0] !== 'apply');
+    if (others.length === this.#unfinished.length && this.#applied === cluster.topology) return;
+    const [topology, failures] = [this.#applied, await this.#runAll([toApply()])];
+    if (isLast || others.length === 0) this.#doubt(failures, topology);
+    this.#unfinished = others;
+    if (failures.length > 0) await this.complete(toApply(['--force']));
+  }
+
+  async #finishJob(job, isLast) {
+    if (job.listArguments(this.#cluster)?.[0] === 'apply') return void this.#unfinished.push(job);
+    const failures = await this.#runAll([job, job.undo]);
+    if (isLast) this.#doubt(failures);
+    if (failures.length > 0) this.#unfinished.push(job);
+    for (const { lvsctl } of failures) {
+      // `maintain` does not return a primary whose work is unfinished. It leaves that decision to the operator.
+      const [, name] = /unfinished work; run lvsctl undrain ([\w-]+)/.exec(lvsctl.output) ?? [];
+      this.#promises.commands.checkRefusal(lvsctl);
+      if (name !== undefined) await this.run({ listArguments: () => ['undrain', name] });
     }
   }
 
-  readonly #wait = () => this.#cluster.time.sleep(RETRY_MS);
+  #doubt(failures, topology = this.#cluster.topology) {
+    this.doubts.push(...failures.map((failure) => ({ ...failure, topology })));
+  }
 
-  /** @returns whether the agent has confirmed the request */
-  async #ask(director, path, body, method = 'POST') {
-    if (!director.answers) return false;
-    const reply = director.request(path, method === 'POST' ? { owner: OWNER, ...body } : body, method).then(
-      () => true,
-      (error) => {
-        if (!(error instanceof HttpError || error.code === 'ENOSPC')) throw error;
-        return false;
-      },
-    );
-    const hasDied = new Promise((resolve) => director.processes.supervisor.onExit(() => resolve(false)));
-    this.#unanswered++;
-    const isDone = await Promise.race([reply, hasDied]);
-    this.#unanswered--;
-    if (isDone) this.#changedMs = this.#cluster.time.nowMs;
-    if (isDone) this.#cluster.log(`operator: ${path} on ${director.name}`);
-    return isDone;
+  async #runAll(jobs) {
+    const failures = [];
+    for (const job of jobs.filter(Boolean)) {
+      const lvsctl = await this.run(job);
+      if (lvsctl !== undefined && lvsctl.exitCode !== 0) failures.push({ job, lvsctl });
+    }
+    return failures;
   }
 }

@@ -171,12 +171,23 @@ it('lets a sync group preempt while a service has no quorum on any director', as
 });
 
 it('settles a contest of two MASTERs beside a third one that hears nothing', async () => {
-  const handOver = { type: 'handOver', atS: 12, forS: 1 };
+  const handOver = { type: 'handOver', atS: 13, forS: 1 };
+  const release = {
+    director: 3,
+    atS: 1.5,
+    forS: 1,
+    describe: () => 'an operator releases the hold of lb3',
+    begin({ own }) {
+      void own.request('/v1/release');
+      return () => {};
+    },
+  };
   const { holders } = await play(
     { directors: 3, hasFastChecks: true },
-    cut(1, 0, 70, 'everything', 'in'),
-    { ...NEW_VRID, atS: 1 },
-    cut(3, 11.5, 1.5, 'peer sync', 'in'),
+    NEW_VRID,
+    release,
+    cut(1, 2, 70, 'everything', 'in'),
+    cut(3, 12.5, 1.5, 'peer sync', 'in'),
     handOver,
   );
   expect(holders.slice(-3)).toEqual(['lb1 lb2 lb3', 'lb1 lb2', 'lb2']);

@@ -1,15 +1,17 @@
 /**
  * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
- * agent for its opinion. traffic.ts checks those about the realservers.
+ * agent for its opinion. traffic.ts, trial-promises.ts and command-promises.ts check the others.
  */
+import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
 import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
-import { findName, type Operator } from './operator.ts';
-import { measureChecks } from './services.ts';
+import { CommandPromises } from './command-promises.ts';
+import { findName, Orders } from './orders.ts';
+import { measureChecks, readConfig } from './services.ts';
 import { Traffic } from './traffic.ts';
+import { TrialPromises } from './trial-promises.ts';
 
-const TRIAL_LIMIT_MS = 60_000;
-/** The supervisor decides at least once a second. */
-const REACTION_MS = 2_000;
+/** These requests change nothing. */
+const READS = /^GET |^POST \/v1\/(probe|checks\/run) /;
 
 /** The time bounds, with the formulas of the manual. */
 export function computeBounds(config) {
@@ -37,12 +39,14 @@ export class Promises {
   /** The largest of all configurations so far. */
   readonly bounds;
   readonly traffic: Traffic;
+  readonly commands: CommandPromises;
+  readonly orders: Orders;
   /** The faults that have begun and not ended. */
   readonly faults = new Set();
   /** The first promise that was broken, as `{promise, text, atMs}`. */
   broken;
   readonly #cluster: Cluster;
-  readonly #operator: Operator;
+  readonly #trials: TrialPromises;
   /** When a fault of any kind last began or ended, and when one did that may move a role or a route. */
   #changedMs = 0;
   #excusedMs = 0;
@@ -54,16 +58,50 @@ export class Promises {
   readonly #claimers = new Map();
   readonly #strictMs = new Map();
 
-  constructor(cluster: Cluster, operator: Operator) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#operator = operator;
+    this.orders = new Orders(cluster);
     this.bounds = computeBounds(cluster.stored.config);
     this.traffic = new Traffic(cluster, this);
     this.traffic.check();
+    this.#trials = new TrialPromises(cluster, this);
+    this.commands = new CommandPromises(cluster, this);
+    cluster.onRequest = (...request) => this.#noteRequest(...request);
+    cluster.onHostChange = (own) => {
+      this.#trials.forget(own);
+      this.recordChange();
+    };
     cluster.onTopology = (config) => {
       for (const [name, ms] of Object.entries(computeBounds(config)))
         this.bounds[name] = Math.max(this.bounds[name], ms);
     };
+  }
+
+  #noteRequest(own, request, lvsctl) {
+    if (READS.test(request)) return undefined;
+    const [, path] = request.split(' ', 2);
+    lvsctl.countChange(request);
+    this.recordChange();
+    const body = path === '/v1/hold' ? JSON.parse(request.split('\r\n\r\n')[1]) : {};
+    // A hold that nobody releases lets a director preempt when it expires.
+    if (body.forMs) this.#cluster.time.after(body.forMs - 1, () => own.savedHolds.length > 0 && this.recordChange());
+    this.commands.noteRequest(own, body.owner ?? path, lvsctl);
+    return this.#trials.noteRequest(own, path, request);
+  }
+
+  /** Whether each director could serve each of its services with this configuration, if its hosts were prepared. */
+  canServeAll({ config }) {
+    return this.#cluster.directors.every((own) => {
+      const { services, hasTrackerTypo } = readConfig({
+        config: selectDirectorConfig(config, own.name),
+        self: own.name,
+      });
+      const toPrepared = (member) => ({ ...member, isCheckedViaVip: false });
+      const isUsable = (member) => member.weight > 0 && this.#cluster.passes(own, toPrepared(member));
+      const weigh = ({ members }) => members.filter(isUsable).reduce((sum, { weight }) => sum + weight, 0);
+      const hasQuorum = (service) => weigh(service) >= service.config.quorum.weight + service.config.quorum.hysteresis;
+      return !hasTrackerTypo && services.every(hasQuorum);
+    });
   }
 
   /** Whether a failure that all directors see has the same effect on each of them, and must move nothing. */
@@ -85,7 +123,7 @@ export class Promises {
 
   get quietMs() {
     const { time, listedMs } = this.#cluster;
-    return time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs, listedMs);
+    return time.nowMs - Math.max(this.#changedMs, this.orders.changedMs, listedMs);
   }
 
   check() {
@@ -105,8 +143,9 @@ export class Promises {
       this.#checkMoves(vip);
     }
     this.traffic.check();
-    for (const order of this.#operator.orders) if (!order.isEnding) this.#checkOrder(order);
-    for (const [own, trial] of this.#operator.rollouts.trials) this.#checkTrial(own, trial);
+    for (const order of this.orders.all) if (!order.isEnding) this.#checkOrder(order);
+    this.#trials.check();
+    this.commands.check();
     [this.#sinceMs, this.#nextSinceMs] = [this.#nextSinceMs, new Map()];
   }
 
@@ -117,7 +156,7 @@ export class Promises {
       for (const other of masters.slice(index + 1))
         if (this.#cluster.exchanges(one, other))
           this.#limit(this.bounds.agreeMs, 1, `${one.name} and ${other.name} are both MASTER of ${vip}`);
-    const isFree = (own) => own.isRunning && !this.#operator.hasOrder('hold', own.name) && !this.#mayBeInFault(own);
+    const isFree = (own) => own.isRunning && !this.orders.has('hold', own.name) && !this.#mayBeInFault(own);
     if (masters.length === 0 && directors.some(isFree)) this.#limit(this.bounds.settleMs, 1, `${vip} has no MASTER`);
   }
 
@@ -127,7 +166,7 @@ export class Promises {
     if (cluster.isServed(vip) || cluster.directors.some((own) => this.#mayBeInFault(own))) return;
     const claimers = cluster.directors.filter((own) => cluster.claims(own, vip));
     const unable = claimers.filter((own) => cluster.reachesClients(own) && !this.#canServe(own, vip));
-    const isFree = ({ name }) => !['hold', 'withdrawal'].some((kind) => this.#operator.hasOrder(kind, name));
+    const isFree = (own) => !this.orders.has('hold', own.name) && !own.isWithdrawn;
     const able = cluster.directors.find(
       (own) =>
         own.isRunning &&
@@ -137,7 +176,7 @@ export class Promises {
         unable.every((other) => this.#cluster.exchanges(own, other)),
     );
     const isFrozen = claimers.some((own) => !own.isRunning);
-    const quietMs = cluster.time.nowMs - Math.max(this.#changedMs, this.#operator.changedMs);
+    const quietMs = cluster.time.nowMs - Math.max(this.#changedMs, this.orders.changedMs);
     if (able !== undefined && !isFrozen && !this.#isUpToNeighbours(vip, claimers))
       this.#limit(this.bounds.settleMs, 2, `${vip} is not served, although ${able.name} could serve it`, quietMs);
   }
@@ -145,6 +184,7 @@ export class Promises {
   /** A tracker that causes FAULT or changes the priority decides about the roles, as the topology asks. */
   #mayBeInFault(own) {
     const cluster = this.#cluster;
+    if (!own.knowsAddresses) return true;
     const { hasStrictTracker, hasTrackerTypo, services } = own.setup;
     const isWell = ({ members }) => members.every((member) => cluster.passes(own, { ...member, hasRole: false }));
     if (
@@ -180,7 +220,7 @@ export class Promises {
     const before = this.#claimers.get(vip) ?? [];
     this.#claimers.set(vip, claimers);
     const isAble = (own) => own.isRunning && this.#canServe(own, vip) && cluster.forwards(own, vip);
-    const able = cluster.directors.filter((own) => isAble(own) && this.#lasts(`${own.name} is able ${vip}`) > knowMs);
+    const able = cluster.directors.filter((own) => isAble(own) && this.lasts(`${own.name} is able ${vip}`) > knowMs);
     const unable = cluster.directors.filter((own) => this.#knowsFailure(own, vip));
     const [gone, added] = [
       before.filter((own) => !claimers.includes(own)),
@@ -215,14 +255,14 @@ export class Promises {
 
   /** Whether a director has had the time to hear one of the others. */
   #hasHeard(own, others) {
-    return others.some((other) => this.#cluster.exchanges(own, other)) && this.#lasts(`${own.name} hears`) > 2_000;
+    return others.some((other) => this.#cluster.exchanges(own, other)) && this.lasts(`${own.name} hears`) > 2_000;
   }
 
   #mayMove() {
     const { time, listedMs, network, settings } = this.#cluster;
     // Without clients, only a takeover can show which side of a lasting cut they would reach.
     if (network.disturbances.size > 0 || (network.cuts.size > 0 && !settings.hasClients)) return true;
-    return time.nowMs - Math.max(this.#excusedMs, this.#operator.changedMs, listedMs) <= this.bounds.settleMs;
+    return time.nowMs - Math.max(this.#excusedMs, this.orders.changedMs, listedMs) <= this.bounds.settleMs;
   }
 
   /** Whether the director cannot serve, and its checks have had the time to notice. */
@@ -232,7 +272,7 @@ export class Promises {
     const isEmpty = own
       .listServices(vip)
       .some((service) => !service.config.onlyWhenMaster && cluster.listServing(own, service).length === 0);
-    const emptyMs = isEmpty ? this.#lasts(`${own.name} has no weights ${vip}`) : 0;
+    const emptyMs = isEmpty ? this.lasts(`${own.name} has no weights ${vip}`) : 0;
     return this.#hasFailed(own, vip) || emptyMs > 3_000;
   }
 
@@ -248,7 +288,7 @@ export class Promises {
       (cause) =>
         causes[cause] &&
         own.processes.supervisor?.state !== 'paused' &&
-        this.#lasts(`${own.name} fails ${vip} ${cause}`) > this.bounds.knowMs,
+        this.lasts(`${own.name} fails ${vip} ${cause}`) > this.bounds.knowMs,
     );
     return lasting.length > 0;
   }
@@ -277,97 +317,29 @@ export class Promises {
     }
   }
 
-  #checkTrial(own, trial) {
-    const cluster = this.#cluster;
-    const hasIt = own.hasConfig(trial.hash);
-    if (trial.confirmation === 'answered' && !hasIt) this.break(7, `${own.name} has lost its confirmed configuration`);
-    trial.isDisturbed ||= this.faults.size > 1 || cluster.listingMs > 0;
-    if (!trial.isDisturbed && !trial.isJudged) this.#checkVerdict(own, trial);
-    if (trial.confirmation === 'answered' && own.stored.hash === trial.hash) this.#checkProvenChecks(own, trial);
-    if (!hasIt || trial.confirmation !== undefined || !own.isRunning) return;
-    if (this.#lasts(`${own.name} has a trial`) > REACTION_MS && cluster.time.nowMs - trial.aliveMs > TRIAL_LIMIT_MS)
-      this.break(7, `${own.name} stays on an unconfirmed configuration`);
-    if (own.setup.hasCheckTypo) this.#checkRefusals(own, trial);
-  }
-
-  /** Judges the end of a trial beside which nothing else has happened. */
-  #checkVerdict(own, trial) {
-    const { before, hash, confirmation, wasClean } = trial;
-    const undone = own.supervisor?.components.activeConfig.undone;
-    if (own.stored.hash === hash) trial.after = own.setup;
-    const { after } = trial;
-    if (after === undefined) return;
-    const listWorking = ({ services }) =>
-      services.flatMap(({ id, members }) =>
-        members
-          .filter((member) => member.weight > 0 && this.#cluster.passes(own, member))
-          .map(({ address }) => `${address} of ${id}`),
-      );
-    const listMistyped = (services) =>
-      services.flatMap(({ id, members }) =>
-        members.flatMap(({ hasTypo, address }) => (hasTypo ? `${address} of ${id}` : [])),
-      );
-    if (confirmation === 'answered' && wasClean) {
-      trial.isJudged = true;
-      const lost = listMistyped(after.services.filter(({ config }) => !config.onlyWhenMaster)).find((member) =>
-        listWorking(before).includes(member),
-      );
-      if (lost !== undefined || (after.hasTrackerTypo && !before.hasTrackerTypo && !after.hasWeights))
-        this.break(7, `${own.name} is confirmed with a typo in ${lost ? `a check of ${lost}` : 'a tracker'}`);
-    }
-    const isUndone = undone?.hash === hash && undone !== trial.earlierUndo;
-    if (trial.isRepair && isUndone && ['worse', 'fault', 'takeover'].includes(undone.cause))
-      this.break(7, `${own.name} undoes a repair: ${undone.reason}`);
-  }
-
-  /** Also during an outage, checks that have worked must not give way to a typo that would keep the service down. */
-  #checkProvenChecks(own, { proven }) {
-    for (const { id, config, members } of own.setup.services) {
-      const normal = members.filter(({ isStandby, weight }) => !isStandby && weight > 0);
-      const isBroken = !config.onlyWhenMaster && normal.length > 0 && normal.every(({ hasTypo }) => hasTypo);
-      if (isBroken && proven.some((old) => old.id === id))
-        this.break(7, `${own.name} is confirmed with a typo in the checks of all realservers of ${id}`);
-    }
-  }
-
-  #checkRefusals(own, { before, wasAble }) {
-    const cluster = this.#cluster;
-    for (const service of own.setup.services) {
-      const text = `${own.name} refuses the clients of ${service.id} because of an unconfirmed configuration`;
-      const old = before.services.find(({ id }) => id === service.id);
-      const isEmpty = cluster.claims(own, service.vip) && cluster.listServing(own, service).length === 0;
-      const hasFailed =
-        service.members.every((member) => !cluster.passes(own, member)) &&
-        service.members.some(({ hasTypo }) => hasTypo);
-      // If ordinary checks failed before the trial, the confirmed ones too need time to notice the recovery.
-      const boundMs = REACTION_MS + (wasAble ? 0 : this.bounds.detectionMs);
-      if (isEmpty && hasFailed && old && this.#hasQuorum(own, old) && this.#lasts(text) > boundMs) this.break(7, text);
-    }
-  }
-
   #canServe(own, vip) {
     const { vips, hasTrackerTypo } = own.setup;
     const hasProxy = this.#cluster.getProxyState(own) === 'up' && !hasTrackerTypo;
-    const hasQuorums = own.listServices(vip).every((service) => this.#hasQuorum(own, service));
+    const hasQuorums = own.listServices(vip).every((service) => this.hasQuorum(own, service));
     const hasReturnPath =
       this.#cluster.settings.kind !== 'sync-group' || this.#cluster.network.connects(own.name, 'realservers', 'eth2');
     return hasProxy && hasQuorums && hasReturnPath && vips.includes(vip) && this.#cluster.reachesClients(own);
   }
 
-  #hasQuorum(own, service) {
+  hasQuorum(own, service) {
     const { weight, hysteresis } = service.config.quorum;
     return this.#weigh(own, service) >= weight + hysteresis;
   }
 
   /** Returns the total weight of the realservers that could serve. */
   #weigh(own, { members }) {
-    const isDrained = ({ machine, name }) => this.#operator.hasOrder('drain', machine) || own.isDrained(name);
+    const isDrained = ({ machine, name }) => this.orders.has('drain', machine) || own.isDrained(name);
     const isUsable = (member) => this.#cluster.passes(own, member) && !isDrained(member);
     return members.reduce((sum, member) => sum + (isUsable(member) ? member.weight : 0), 0);
   }
 
   /** Returns for how long this has been called at every tick with the same name. */
-  #lasts(name) {
+  lasts(name) {
     const { nowMs } = this.#cluster.time;
     const sinceMs = this.#sinceMs.get(name) ?? nowMs;
     this.#nextSinceMs.set(name, sinceMs);
@@ -376,7 +348,7 @@ export class Promises {
 
   /** A time bound starts again with each fault. */
   #limit(boundMs, promise, text, quietMs = this.quietMs) {
-    if (Math.min(this.#lasts(text), quietMs) > boundMs)
+    if (Math.min(this.lasts(text), quietMs) > boundMs)
       this.break(promise, `${text}, for more than ${boundMs / 1_000} s`);
   }
 

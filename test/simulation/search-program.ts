@@ -16,11 +16,14 @@ if (!hasNumbers || Object.keys(values).some((name) => !(name in options))) {
   process.exit(5);
 }
 
+const withCommands = new Set();
+
 /** Returns the shortest story that fast-check finds for the same promise, or undefined if this one breaks none. */
 async function search(seed) {
   let promise: number | undefined;
   const property = fc.asyncProperty(anyStory, async (story) => {
-    const { broken } = await playStory(story);
+    const { broken, cluster } = await playStory(story);
+    if (cluster.isProvisioned) withCommands.add(seed);
     promise ??= broken?.promise;
     return broken === undefined || broken.promise !== promise;
   });
@@ -38,5 +41,5 @@ for (; seed < first + count && (failures === 0 || values.all); seed++) {
     [...(values.log ? cluster.lines : []), text, `To replay it: npm run simulate -- ${seed} --log\n`].join('\n'),
   );
 }
-console.log(`${seed - first} episodes, ${failures} failed`);
+console.log(`${seed - first} episodes, ${withCommands.size} with commands, ${failures} failed`);
 process.exitCode = failures === 0 ? 0 : 1;

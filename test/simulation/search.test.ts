@@ -21,5 +21,6 @@ it(`keeps the promises in ${EPISODES} episodes`, { timeout: TIMEOUT_MS }, async 
       timeout: TIMEOUT_MS,
     });
   });
-  for (const { all, stdout } of await Promise.all(searches)) expect(stdout, all).toBe(`${count} episodes, 0 failed`);
+  for (const { all, stdout } of await Promise.all(searches))
+    expect(stdout, all).toMatch(new RegExp(`^${count} episodes, [1-9]\\d* with commands, 0 failed$`));
 });

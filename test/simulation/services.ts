@@ -64,6 +64,9 @@ function readService(config, groups, destinations) {
       isChecked: checks.some(({ role, kind }) => !role && kind !== 'file'),
       hasRole: checks.some(({ role, kind }) => role && kind !== 'file'),
       hasTypo: typos.length > 0,
+      /** The mode and the VIP with which requests arrive, and whether a check takes that path. */
+      path: [config.mode, listen[0].address],
+      isCheckedViaVip: checks.some(({ target }) => target?.via === 'vip'),
       probes: destinations
         .filter((own) => own.service === name && own.realserver === realserver.name)
         .flatMap(({ probes }) => probes),

@@ -9,6 +9,10 @@ export const MACHINES = Object.fromEntries(
 export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
 export const [VIP6, ROUTED_VIP6] = ['fd09::100', 'fd09:9::100'];
 
+export const CLIENT = '198.51.100.7';
+/** How long a machine is away when it reboots. */
+export const REBOOT_MS = 12_000;
+
 /** A check, a script or a process fails if its settings contain this word. */
 export const TYPO = 'typo';
 export const [CLOSED_PORT, ROLE_PORT] = [9, 8_008];

@@ -1,4 +1,7 @@
 /** Writes the outline of a simulated cluster's topology, to which edits.ts adds the other keys. */
+import { tmpdir } from 'node:os';
+import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
+import { serializeConfigForHash } from '../../src/controller/host/desired/agent-config.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { GATEWAY, MACHINES, ROLE_PORT, ROUTED_VIP, ROUTED_VIP6, SECOND_VIP, VIP, VIP6 } from './site.ts';
 
@@ -24,11 +27,21 @@ export const DEFAULT_SETTINGS = {
   hasIpv6: false,
   /** See `editTopology`. */
   edits: [],
+  /** Replaces the topology that the other settings give. */
+  topology: undefined,
+  /** The realserver that has the role. */
+  primary: 'api1',
 };
 
-/** @throws Error if the topology is invalid */
-export function loadConfig(topology, generation = 1, hash = `hash-${generation}`) {
-  return storedConfig(JSON.stringify(topology), { generation, hash });
+export const TOPOLOGY_FOLDER = tmpdir();
+
+/**
+ * Returns the configuration as lvsctl sends it.
+ * @throws Error if the topology is invalid
+ */
+export function loadConfig(topology, generation = 1) {
+  const text = serializeConfigForHash(storedConfig(JSON.stringify(topology)).config);
+  return { generation, hash: sha256Hex(text), config: JSON.parse(text) };
 }
 
 export function buildTopology(settings) {

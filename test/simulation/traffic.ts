@@ -21,7 +21,10 @@ export class Traffic {
   constructor(cluster: Cluster, promises) {
     this.#cluster = cluster;
     this.#promises = promises;
-    cluster.onTableChange = (own) => this.#checkDirector(own);
+    cluster.onTableChange = (own) => {
+      this.#checkDirector(own);
+      promises.commands.checkClients();
+    };
     cluster.onCommand = (own, { environment }) => this.#checkCommand(own, environment);
     cluster.onFlush = (...flush) => this.#checkFlush(...flush);
   }

@@ -8,6 +8,7 @@ export class VirtualTime {
   nowMs = 0;
   /** The next timer is last. Timers with the same time run in the order in which they were set. */
   readonly #timers = [];
+  #realWork;
 
   now() {
     return this.nowMs;
@@ -28,11 +29,17 @@ export class VirtualTime {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
+  /** The time stands still until this work has ended, because its real duration differs between runs. */
+  waitFor(work) {
+    this.#realWork = Promise.all([this.#realWork, work]);
+    return work;
+  }
+
   /** The promises that a timer starts settle before the next timer runs, as in Node. */
   async run(forMs) {
     const endMs = this.nowMs + forMs;
     let count = 0;
-    await settle();
+    await this.#settle();
     while (this.#timers.at(-1)?.atMs <= endMs) {
       const { atMs, work } = this.#timers.pop();
       if (work === undefined) continue;
@@ -40,9 +47,18 @@ export class VirtualTime {
       if (count > MAX_TIMERS_AT_ONCE) throw new Error(`the time stands still at ${atMs} ms`);
       this.nowMs = atMs;
       work();
-      await settle();
+      await this.#settle();
     }
     this.nowMs = endMs;
+  }
+
+  async #settle() {
+    await settle();
+    while (this.#realWork !== undefined) {
+      const work = this.#realWork;
+      this.#realWork = undefined;
+      await work.then(settle);
+    }
   }
 }
 

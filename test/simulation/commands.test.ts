@@ -1,0 +1,139 @@
+/** Plays stories with the real commands and the default timers, and checks more than the promises. */
+import { describe, expect, it } from 'vitest';
+import { MACHINES } from './site.ts';
+import { playStory } from './story.ts';
+
+/** Returns the runs before the final inspection, each also as `COMMAND EXIT-CODE`, and the seconds in which clients failed. */
+async function play(settings, ...faults) {
+  const failingS = [];
+  const { broken, text, runs, cluster } = await playStory(
+    { settings, faults: faults.map((fault) => ({ atS: 0, forS: 1, ...fault })) },
+    (own) => own.findFailure() && failingS.push(own.time.nowMs / 1_000 - 10),
+  );
+  expect(broken, text).toBeUndefined();
+  const ends = runs.map(({ argv: [command], exitCode = 'killed' }) => `${command} ${exitCode}`);
+  expect(ends.splice(-2)).toEqual(['plan 0', 'doctor 0']);
+  return { ends, runs, failingS, cluster };
+}
+
+const WEBS = ['web1', 'web2', 'web3'];
+const cutShort = (changes, requests = 0, how = 'is killed') => ({ interruption: { changes, requests, how } });
+const switchOver = (atS) => ({ type: 'switchover', primary: 'web3', isLasting: true, atS });
+
+it('plays a story with two operators in the same way every time', async () => {
+  const faults = [
+    { type: 'maintain', machines: ['web1'], ...cutShort(1, 9) },
+    { type: 'trial', atS: 2 },
+  ];
+  const readLog = async () => (await play({}, ...faults)).cluster.lines.join('\n');
+  expect(await readLog()).toBe(await readLog());
+});
+
+describe('apply', () => {
+  it.each(['vrrp', 'sync-group'])(
+    'leaves no hold after all directors have got new addresses, with %s',
+    async (kind) => {
+      const failovers = [2, 1].map((director, index) => ({ type: 'failover', director, atS: 30 + 15 * index }));
+      expect((await play({ kind }, { type: 'renumber' }, ...failovers)).ends).toEqual([
+        'apply 0',
+        'failover 0',
+        'failover 0',
+      ]);
+    },
+  );
+
+  it('serves the clients as soon as one director has its new address', async () => {
+    const { ends, failingS } = await play({}, { type: 'renumber', forS: 60, ...cutShort(3) });
+    expect([ends, failingS.at(-1)]).toEqual([['apply killed', 'apply 0'], expect.toSatisfy((second) => second < 12)]);
+  });
+
+  it('removes the hold of an interrupted run from a director that has become MASTER since', async () => {
+    const newVrid = { type: 'trial', changesVrid: true, forS: 60, ...cutShort(1) };
+    const { ends, cluster } = await play({}, newVrid, { type: 'power', director: 1, atS: 5, forS: 20 });
+    expect([ends, cluster.directors.flatMap(({ savedHolds }) => savedHolds)]).toEqual([
+      ['apply killed', 'apply 0'],
+      [],
+    ]);
+  });
+
+  it('replaces the only realserver of a service without a gap, and so does a rollback at once', async () => {
+    const edits = [({ realservers }) => Object.assign(realservers.api1, { rip: [MACHINES.low[0]] })];
+    const { ends, failingS } = await play({}, { type: 'rollback', edits });
+    expect([ends, failingS]).toEqual([['apply 0', 'rollback 0', 'apply 0'], []]);
+  });
+});
+
+it('says to repeat an interrupted rollback, which then continues', async () => {
+  const { ends, runs } = await play({}, { type: 'rollback', forS: 90, ...cutShort(3, 0, 'loses its network') });
+  expect(ends).toEqual(['apply 0', 'rollback 2', 'rollback 0', 'apply 0']);
+  expect(runs[1].output).toContain('run lvsctl rollback again to continue');
+  expect(runs[3].output).toContain('Nothing to change');
+});
+
+describe('maintain', () => {
+  it.each(['vrrp', 'sync-group', 'bgp'])('reboots all hosts without a failed client, with %s', async (kind) => {
+    const all = [WEBS, ['directors']].map((machines, index) => ({
+      type: 'maintain',
+      machines,
+      reboots: true,
+      atS: 200 * index,
+    }));
+    const { ends, failingS } = await play({ kind }, ...all);
+    expect([ends, failingS]).toEqual([['maintain 0', 'maintain 0'], []]);
+  });
+
+  it.each(['does not start', 'ignores the VIPs', 'fails to install'])(
+    'keeps a release that %s from the clients and from the other hosts',
+    async (flaw) => {
+      const { ends, runs, failingS } = await play({}, { type: 'maintain', machines: WEBS, flaw });
+      expect([ends, failingS]).toEqual([['maintain 3', 'maintain 0'], []]);
+      expect(runs[0].output).toContain('old release: web2, web3');
+    },
+  );
+
+  it('stops when the first host fails during the work on a later one', async () => {
+    const { ends, runs } = await play({}, { type: 'maintain', machines: WEBS, flaw: 'crashes', lifeS: 50 });
+    expect(ends).toEqual(['maintain 3', 'maintain 0']);
+    expect(runs[0].output).toMatch(/web1: failed after it had returned to service[\s\S]*not started on web3/);
+  });
+
+  it('returns a finished replica that has become the primary while lvsctl was dead', async () => {
+    const killed = { type: 'maintain', machines: ['web3'], forS: 40, ...cutShort(1, 20) };
+    const { ends, cluster } = await play({ hasPools: true }, killed, switchOver(30));
+    expect([ends, cluster.machines.get('web3').work.succeeded.length]).toEqual([['maintain killed', 'maintain 0'], 1]);
+  });
+
+  it('undoes its drain at once if the role moves to the host', async () => {
+    const useStandby = ({ services }) => delete services.web.realservers[2].standby;
+    const { ends, failingS } = await play(
+      { hasPools: true, edits: [useStandby] },
+      { type: 'maintain', machines: ['web3'] },
+      switchOver(2),
+    );
+    expect([ends[0], failingS.at(-1)]).toEqual(['maintain 3', expect.toSatisfy((second) => second < 10)]);
+  });
+});
+
+describe('failover', () => {
+  it('reports the hold that it could not release', async () => {
+    const { runs } = await play(
+      { directors: 3 },
+      { type: 'failover', director: 2, forS: 60, ...cutShort(2, 1, 'loses its network') },
+    );
+    expect(runs[0].output).toContain('lb3: it may stay BACKUP for up to 30 s');
+  });
+
+  it('fails if the director that is already MASTER dies during the verification', async () => {
+    const faults = [
+      { type: 'failover', director: 1, atS: 10, forS: 60 },
+      { type: 'power', director: 1, atS: 10.29, forS: 30 },
+    ];
+    expect((await play({ directors: 1 }, ...faults)).ends).toEqual(['failover 2', 'failover 0']);
+  });
+});
+
+it('says that the director is withdrawn if the cluster then fails its verification', async () => {
+  const outage = { type: 'outage', realservers: ['api1'], forS: 60 };
+  const { runs } = await play({ kind: 'bgp' }, outage, { type: 'failover', director: 1, atS: 1, forS: 80 });
+  expect([runs[0].exitCode, runs[0].stdout]).toEqual([2, expect.stringContaining('to undo: lvsctl announce lb1')]);
+});
