@@ -1,5 +1,8 @@
 /** Tells apart the destinations of a realserver that serves one service on several ports. */
 
+/** The name under which a sorry server is listed among the realservers. No realserver can have this name. */
+export const SORRY_SERVER_NAME = 'sorry server';
+
 interface Destination {
   readonly name: string;
   readonly port: number | null;

@@ -192,6 +192,12 @@ export class Cluster {
     return kernel !== undefined && this.network.connects(name, 'router', 'eth1');
   }
 
+  /** Only another director can show that the clients do not arrive. */
+  get isBlind() {
+    const [first, second] = this.directors.filter(({ answers }) => answers);
+    return first !== undefined && second === undefined && !this.reachesClients(first);
+  }
+
   /** Whether two directors accept each other's peer sync messages. */
   exchanges(one, other) {
     const hasSameTime = Math.abs(one.clockErrorMs - other.clockErrorMs) < MAX_PEER_CLOCK_SKEW_MS;
@@ -205,7 +211,8 @@ export class Cluster {
     return realserver !== undefined && this.network.connects(name, 'realservers', 'eth2');
   }
 
-  getProxyState({ name }) {
+  getProxyState({ name, host }) {
+    if (host?.isBroken && !this.settings.hasServices) return 'dead';
     const faults = this.settings.hasProxy ? [...this.proxyFaults] : [];
     return faults.map((getFault) => getFault(name)).find(Boolean) ?? 'up';
   }
@@ -252,25 +259,30 @@ export class Cluster {
   }
 
   /** Whether the director's proxy answers, and each service of the VIP has a working realserver in its table. */
-  forwards(director, vip) {
+  forwards(director, vip, counts = () => true) {
     const isUsable = (member) => this.hasRole(member) && this.works(director, member.machine);
-    const hasRealservers = director.listServices(vip).every((own) => this.listTargets(director, own).some(isUsable));
+    const hasRealservers = director
+      .listServices(vip)
+      .every((own) => !counts(director, own) || this.listTargets(director, own).some(isUsable));
     return hasRealservers && this.getProxyState(director) === 'up';
   }
 
-  isServed(vip) {
+  isServed(vip, counts?) {
     const hops = this.listNextHops(vip);
     const hasReturnPath = (hop) =>
       this.settings.kind !== 'sync-group' || (this.network.arp.get(GATEWAY) === hop && hop.accepts(GATEWAY));
     const serves = (hop) =>
-      this.reachesClients(hop) && hop.accepts(vip) && this.forwards(hop, vip) && hasReturnPath(hop);
+      this.reachesClients(hop) && hop.accepts(vip) && this.forwards(hop, vip, counts) && hasReturnPath(hop);
     return hops.length > 0 && hops.every(serves);
   }
 
-  /** Returns why some clients fail, or undefined if all are served. */
-  findFailure() {
+  /**
+   * Returns why some clients fail, or undefined if all are served.
+   * @param counts - whether a service needs a realserver on a director
+   */
+  findFailure(counts?) {
     for (const vip of this.vips) {
-      if (!this.isServed(vip)) return `${vip} is not served`;
+      if (!this.isServed(vip, counts)) return `${vip} is not served`;
       for (const hop of this.listNextHops(vip))
         for (const service of hop.listServices(vip)) {
           const isWell = (own) => this.works(hop, own.machine) && this.hasRole(own) && this.answers(own);

@@ -17,9 +17,11 @@ export class CommandPromises {
   /** When a fault last began or ended. */
   #faultMs: number | undefined;
   #failingMs: number | undefined;
-  /** The run that has last sent each request to each director. A hold goes by the name of its owner. */
+  /** The run that has last sent each request to each director. A hold goes by its owner and instance. */
   readonly #senders = new Map();
   readonly #maintained = new Set();
+  /** The services that have had a realserver, by director. A new one has no clients before that. */
+  #started;
   /** Since when each host with a release that has crashed is down. */
   readonly #crashedMs = new Map();
 
@@ -27,6 +29,7 @@ export class CommandPromises {
     this.#cluster = cluster;
     this.#promises = promises;
     this.#hasServed = promises.canServeAll(cluster.stored) && cluster.findFailure() === undefined;
+    this.#started = this.#listServices(() => true);
     cluster.onArpLeak = ({ name }) => promises.break(14, `${name} answers ARP for a VIP`);
     cluster.onWork = (host) => {
       this.#crashedMs.delete(host);
@@ -75,14 +78,14 @@ export class CommandPromises {
   }
 
   checkClients() {
-    const failure = this.#isFaultless && this.#cluster.findFailure();
+    this.#started = this.#listServices((key, hasTargets) => this.#started.has(key) || hasTargets());
+    const failure = this.#isFaultless && this.#findFailure();
     if (failure) this.#promises.break(14, `${failure}, although only commands have run`);
   }
 
   check() {
-    const cluster = this.#cluster;
-    this.#failingMs = cluster.findFailure() && (this.#failingMs ?? cluster.time.nowMs);
     this.checkClients();
+    this.#failingMs = this.#findFailure() && (this.#failingMs ?? this.#cluster.time.nowMs);
     for (const lvsctl of this.running) lvsctl.wasDone ||= lvsctl.job.isDone?.(lvsctl);
   }
 
@@ -94,6 +97,23 @@ export class CommandPromises {
         return isDrained && work.record?.command === lvsctl.job.command && work.record.status === 0;
       }) ?? [];
     if (name !== undefined) this.#break(15, lvsctl, `does not return ${name}, whose work has succeeded`);
+  }
+
+  /** A topology without weights has turned its service off. */
+  #findFailure() {
+    return this.#cluster.findFailure(
+      ({ name }, { id, members }) => this.#started.has(`${name} ${id}`) && members.some(({ weight }) => weight > 0),
+    );
+  }
+
+  #listServices(isWanted) {
+    const keys = this.#cluster.directors.flatMap((own) =>
+      own.setup.services.flatMap((service) => {
+        const key = `${own.name} ${service.id}`;
+        return isWanted(key, () => this.#cluster.listTargets(own, service).length > 0) ? key : [];
+      }),
+    );
+    return new Set(keys);
   }
 
   #checkSuccess(lvsctl) {
@@ -111,13 +131,9 @@ export class CommandPromises {
 
   /** Returns why clients fail, if the command says that they are served and could know better. */
   #findKnownFailure({ argv: [command], stdout, isDisturbed }) {
-    const cluster = this.#cluster;
     const claimsService = command === 'status' ? JSON.parse(stdout).verification.passed : !UNVERIFIED.includes(command);
-    // Only another director can show that the clients do not arrive.
-    const [first, second] = cluster.directors.filter(({ answers }) => answers);
-    const isBlind = first !== undefined && second === undefined && !cluster.reachesClients(first);
     const isOld = this.#isKnown(this.#faultMs ?? -Infinity) && (!isDisturbed || this.#isKnown(this.#failingMs));
-    return this.#hasServed && claimsService && !isBlind && isOld && cluster.findFailure();
+    return this.#hasServed && claimsService && !this.#cluster.isBlind && isOld && this.#findFailure();
   }
 
   /** Whether the health checks have had the time to notice what began then. */
@@ -137,7 +153,9 @@ export class CommandPromises {
     const claimsAll = ['apply', 'rollback'].includes(argv[0]) && exitCode === EXIT.success && !lvsctl.isDisturbed;
     for (const own of this.#cluster.directors.filter(({ answers }) => answers)) {
       const hasSent = (path) => this.#senders.get(`${own.name} ${path}`) === lvsctl;
-      const isHeld = own.savedHolds.some(({ owner }) => hasSent(owner) || (claimsAll && owner === 'lvsctl apply'));
+      const isHeld = own.savedHolds.some(
+        ({ owner, instance }) => hasSent(`${owner} ${instance}`) || (claimsAll && owner === 'lvsctl apply'),
+      );
       if (isHeld && isUnreported(`${own.name}: .*BACKUP`)) return `a hold on ${own.name}`;
       const isWithdrawn = hasSent('/v1/withdraw') && own.isWithdrawn;
       if (isWithdrawn && !output.includes(`lvsctl announce ${own.name}`)) return `a withdrawal of ${own.name}`;

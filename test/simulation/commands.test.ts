@@ -56,6 +56,35 @@ describe('apply', () => {
     ]);
   });
 
+  it('costs only the takeover if the MASTER loses power during the trial of a typo', async () => {
+    const faults = [
+      { type: 'trial', hasTypo: true, forS: 60 },
+      { type: 'power', director: 1, atS: 1, forS: 30 },
+    ];
+    const { runs, failingS } = await play({ failsOpen: false }, ...faults);
+    expect(failingS.at(-1) - failingS[0]).toBeLessThan(4);
+    expect(runs[0].output).toMatch(
+      /^lb1 could not be read; it ran generation 1 .*\nlb2 runs generation 1, which does not/m,
+    );
+  });
+
+  it('renews a trial for as long as its checks need', async () => {
+    const edits = [(tree) => (tree.check_defaults = { retries: 2, retry_delay: '26s' })];
+    const { runs, cluster } = await play({ edits }, { type: 'trial', hasTypo: true, forS: 120 });
+    const undone = cluster.lines.filter((line) => line.includes('config.trial_undone'));
+    expect([runs[0].exitCode, undone]).toEqual([3, [expect.stringMatching(/^ +[67]\d\.\d+ lb2 .*made things worse/)]]);
+  });
+
+  it('makes the only realserver a standby without a gap', async () => {
+    const edits = [
+      ({ realservers, services: { api } }) => {
+        realservers.low = { rip: [MACHINES.low[0]] };
+        api.realservers = [{ name: 'low' }, { name: 'api1', standby: true }];
+      },
+    ];
+    expect((await play({}, { type: 'trial', edits })).ends).toEqual(['apply 0']);
+  });
+
   it('replaces the only realserver of a service without a gap, and so does a rollback at once', async () => {
     const edits = [({ realservers }) => Object.assign(realservers.api1, { rip: [MACHINES.low[0]] })];
     const { ends, failingS } = await play({}, { type: 'rollback', edits });
@@ -97,6 +126,24 @@ describe('maintain', () => {
     expect(runs[0].output).toMatch(/web1: failed after it had returned to service[\s\S]*not started on web3/);
   });
 
+  it('stops when a finished director loses its realservers and withdraws', async () => {
+    const crashes = { type: 'maintain', machines: ['directors'], flaw: 'crashes', lifeS: 40 };
+    const { ends, runs } = await play({ kind: 'bgp', directors: 3 }, crashes);
+    expect(ends).toEqual(['maintain 3', 'maintain 0']);
+    expect(runs[0].output).toMatch(/lb1: failed after .* the checks of service \w+ fail here, but pass on lb/);
+  });
+
+  it('returns a host that has the same check twice', async () => {
+    const edits = [({ services }) => Object.assign(services.web, { checks: [{ tcp: 80 }, { tcp: 80 }] })];
+    expect((await play({ edits }, { type: 'maintain', machines: ['web1'] })).ends).toEqual(['maintain 0']);
+  });
+
+  it('names the drain of a killed run if a director keeps it from resuming', async () => {
+    const killed = { type: 'maintain', machines: ['web1'], forS: 10, ...cutShort(2, 1) };
+    const { runs } = await play({}, killed, { type: 'stop', director: 2, atS: 5, forS: 90 });
+    expect([runs[1].exitCode, runs[1].output]).toEqual([2, expect.stringContaining('lvsctl undrain web1')]);
+  });
+
   it('returns a finished replica that has become the primary while lvsctl was dead', async () => {
     const killed = { type: 'maintain', machines: ['web3'], forS: 40, ...cutShort(1, 20) };
     const { ends, cluster } = await play({ hasPools: true }, killed, switchOver(30));
@@ -114,6 +161,33 @@ describe('maintain', () => {
   });
 });
 
+describe('a topology file that the directors do not run', () => {
+  const unapplied = (edit) => ({ type: 'trial', edits: [edit], forS: 90, ...cutShort(0, 1) });
+
+  it('lets no maintenance work on a host that serves under another name', async () => {
+    const swap = ({ realservers: all }) => ([all.web1, all.web2] = [all.web2, all.web1]);
+    const { runs, failingS } = await play({}, unapplied(swap), { type: 'maintain', machines: ['web1'], atS: 5 });
+    expect([runs[1].exitCode, failingS]).toEqual([3, []]);
+    expect(runs[1].output).toContain('10.9.1.21 is called web1 in the running configuration, but web2 in the topology');
+  });
+
+  const rename = (tree) => (tree.services = { site: tree.services.web, shop: tree.services.api });
+
+  it('starts no maintenance that would wait for the checks of a renamed service', async () => {
+    const { runs } = await play({}, unapplied(rename), { type: 'maintain', machines: ['web1'], atS: 5 });
+    expect([runs[1].exitCode, runs[1].output]).toEqual([
+      3,
+      expect.stringContaining('does not check web1 in service site'),
+    ]);
+  });
+
+  it('lets no drain take the last realserver of a renamed service', async () => {
+    const { runs, failingS } = await play({}, unapplied(rename), { type: 'drainAndWait', machine: 'api1', atS: 5 });
+    expect([runs[1].exitCode, failingS]).toEqual([3, []]);
+    expect(runs[1].output).toContain('service api of the running configuration would lose its quorum');
+  });
+});
+
 describe('failover', () => {
   it('reports the hold that it could not release', async () => {
     const { runs } = await play(
@@ -121,6 +195,19 @@ describe('failover', () => {
       { type: 'failover', director: 2, forS: 60, ...cutShort(2, 1, 'loses its network') },
     );
     expect(runs[0].output).toContain('lb3: it may stay BACKUP for up to 30 s');
+  });
+
+  it('warns that a third director will preempt', async () => {
+    const { runs } = await play({ directors: 3, preempts: true }, { type: 'failover', director: 3 });
+    expect(runs[0].output).toContain('warning: lb2 can take public from lb3 within seconds');
+  });
+
+  it('fails if another operator has moved the role back', async () => {
+    const { runs } = await play({}, { type: 'failover', director: 2 }, { type: 'handOver', atS: 2 });
+    expect([runs[0].exitCode, runs[0].output]).toEqual([
+      2,
+      expect.stringContaining('lb1 has taken public over from lb2'),
+    ]);
   });
 
   it('fails if the director that is already MASTER dies during the verification', async () => {

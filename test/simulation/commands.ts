@@ -255,10 +255,11 @@ function maintain(fault) {
   });
 }
 
-function toFailover({ own: { name } }) {
+function toFailover({ own }) {
   return {
-    listArguments: () => ['failover', '--to', name, '--yes'],
-    isDone: ({ cluster }) => cluster.vips.every((vip) => cluster.listNextHops(vip)[0]?.name === name),
+    listArguments: () => ['failover', '--to', own.name, '--yes'],
+    isDone: ({ cluster }) =>
+      cluster.vips.every((vip) => (cluster.isBlind ? own.holds(vip) : cluster.listNextHops(vip)[0] === own)),
   };
 }
 

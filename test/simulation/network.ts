@@ -164,11 +164,13 @@ export function createStreams(time, processes, isOpen = () => true) {
         processes[1 - index].deliver(() => (data ? other.push(data) : other.destroy()));
     };
     const send = (data) => pending.push(data) === 1 && time.after(0, flush);
-    const finish = (done) => {
-      send(null);
+    let isClosed = false;
+    const finish = (done = () => {}) => {
+      if (!isClosed) send(null);
+      isClosed = true;
       done();
     };
-    process.onExit(() => send(null));
+    process.onExit(finish);
     return new Duplex({
       read() {},
       write(data, _encoding, done) {

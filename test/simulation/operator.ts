@@ -16,6 +16,7 @@ export class Operator {
   readonly runs: Lvsctl[] = [];
   readonly #cluster: Cluster;
   readonly #promises: Promises;
+  readonly #firstRealservers;
   #unfinished = [];
   /** The topology that was last applied with success. */
   #applied;
@@ -24,6 +25,7 @@ export class Operator {
     this.#cluster = cluster;
     this.#promises = promises;
     this.#applied = cluster.topology;
+    this.#firstRealservers = cluster.stored.config.realservers;
   }
 
   /** @returns the run after its end, or undefined if the job has nothing to do */
@@ -50,12 +52,22 @@ export class Operator {
   /** @param settle - resolves when the cluster has settled */
   async finish(settle) {
     if (!this.#cluster.isProvisioned) return;
+    await this.#undrainReplaced();
     // What one job has left may stand in the way of another one, until that job has run again too.
     for (const isLast of [false, true]) {
       await this.#finishApply(isLast).then(settle);
       for (const job of this.#unfinished.splice(0)) await this.#finishJob(job, isLast).then(settle);
     }
     this.#doubt(await this.#runAll(INSPECTIONS));
+  }
+
+  /** A drain stays with a name that gets a new address, where the end of its fault has not looked for it. */
+  async #undrainReplaced() {
+    const { stored, directors } = this.#cluster;
+    const rips = stored.config.realservers.map(({ rips: [rip] }) => rip);
+    for (const { name } of this.#firstRealservers.filter(({ rips: [rip] }) => !rips.includes(rip)))
+      if (directors.some(({ overrides }) => overrides.some(({ realserver }) => realserver === name)))
+        await this.run({ listArguments: () => ['undrain', name] });
   }
 
   async #finishApply(isLast) {

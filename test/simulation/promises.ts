@@ -85,7 +85,7 @@ export class Promises {
     const body = path === '/v1/hold' ? JSON.parse(request.split('\r\n\r\n')[1]) : {};
     // A hold that nobody releases lets a director preempt when it expires.
     if (body.forMs) this.#cluster.time.after(body.forMs - 1, () => own.savedHolds.length > 0 && this.recordChange());
-    this.commands.noteRequest(own, body.owner ?? path, lvsctl);
+    this.commands.noteRequest(own, body.owner ? `${body.owner} ${body.instance ?? null}` : path, lvsctl);
     return this.#trials.noteRequest(own, path, request);
   }
 

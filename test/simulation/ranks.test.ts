@@ -272,3 +272,13 @@ it('leaves the role with the successor if old messages arrive first after a repa
   await cluster.run(10);
   expect(describeHolders(cluster)).toBe('lb2');
 });
+
+it('preempts a MASTER that cannot hear it only once, also while a service fails on both', async () => {
+  const faults = [
+    { type: 'outage', realservers: ['api1'], atS: 0, forS: 120 },
+    { type: 'power', director: 1, atS: 15, forS: 10 },
+    cut(2, 20, 90, 'VRRP packets', 'in'),
+  ];
+  const changes = await watch({ settings: { preempts: true }, faults }, describeHolders);
+  expect(changes.filter(([second]) => second > 50 && second < 110)).toEqual([]);
+});

@@ -1,4 +1,5 @@
 /** A machine that can be a realserver, with its application and the sessions of its clients. */
+import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { Host } from './host.ts';
 import { SESSION_MS } from './kernel.ts';
@@ -11,6 +12,14 @@ const toSocketAddress = (address) =>
     .toUpperCase()
     .replace(/(..)(..)(..)(..)/g, '$4$3$2$1');
 
+const toSocketPort = (port) => port.toString(16).toUpperCase().padStart(4, '0');
+
+function toSocketLine(listener, { forward, address, port }) {
+  const local = forward === 'nat' ? { address, port: port || listener.port } : listener;
+  const peer = toSocketAddress(local.address.includes(':') ? '2001:db8::7' : CLIENT);
+  return `0: ${toSocketAddress(local.address)}:${toSocketPort(local.port)} ${peer}:C000 01 0:0 00:0 0 0 0 1`;
+}
+
 export class RealserverHost extends Host {
   isUp = true;
   /** Whether the application accepts connections. */
@@ -22,12 +31,25 @@ export class RealserverHost extends Host {
 
   /** The directors sync no connections, so a session needs the director that has its entry. */
   get hasSessions() {
-    const { time, directors, vips } = this.cluster;
+    return this.isServing && this.cluster.time.nowMs - this.clientMs < SESSION_MS && this.#listSessions().length > 0;
+  }
+
+  /** Returns the lines of /proc/net/tcp for the entries that the directors have. */
+  #listSessions() {
+    const { directors, vips } = this.cluster;
     const isOwn = ({ active, destination }) => active > 0 && MACHINES[this.name].includes(destination.address);
-    const hasEntry = (own) =>
-      vips.some((vip) => own.accepts(vip)) &&
-      own.kernel.ipvs.entries.some(({ destinations }) => destinations.some(isOwn));
-    return this.isServing && time.nowMs - this.clientMs < SESSION_MS && directors.some(hasEntry);
+    return directors
+      .filter((own) => vips.some((vip) => own.accepts(vip)))
+      .flatMap(({ kernel, setup }) =>
+        kernel.ipvs.entries.flatMap(({ service: { id }, destinations }) => {
+          const configured = setup.services.find(({ kernelKeys }) => kernelKeys.includes(serviceKey(id)))?.config
+            .listen;
+          return destinations.filter(isOwn).flatMap(({ destination }) => {
+            const listeners = id.kind === 'mark' ? (configured ?? []) : [id];
+            return listeners.map((listener) => toSocketLine(listener, destination));
+          });
+        }),
+      );
   }
 
   /** Whether the answer to a request that a director forwards reaches the client. */
@@ -75,10 +97,9 @@ export class RealserverHost extends Host {
     if (name === 'socket visibility') return ['user 0', 'order 1'];
     if (name === 'listening sockets' || name === 'vitals') return this.#listListeners();
     if (name !== 'open sockets') return super.listLines(name, script);
-    const [, address, port] = /'\((\w+).*?\):\(+([\w.]+)/.exec(script);
-    const peer = toSocketAddress(address.length === 8 ? CLIENT : '2001:db8::7');
-    const socket = `0: ${address}:${port.replaceAll('.', '0')} ${peer}:C000 01 0:0 00:0 0 0 0 1`;
-    return [this.hasSessions && socket, 'status 0'];
+    const pattern = new RegExp(/'(.*?)'/.exec(script)[1]);
+    const sockets = this.hasSessions ? this.#listSessions() : [];
+    return [...new Set(sockets.filter((line) => pattern.test(line))), 'status 0'];
   }
 
   #listListeners() {
@@ -88,9 +109,7 @@ export class RealserverHost extends Host {
     );
     return (this.isServing ? addresses : []).flatMap((address) =>
       [...new Set(ports)].flatMap((port) =>
-        ['tcp', 'udp'].map(
-          (own) => `listens ${own} ${toSocketAddress(address)}:${port.toString(16).toUpperCase().padStart(4, '0')}`,
-        ),
+        ['tcp', 'udp'].map((own) => `listens ${own} ${toSocketAddress(address)}:${toSocketPort(port)}`),
       ),
     );
   }

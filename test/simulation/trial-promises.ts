@@ -51,7 +51,11 @@ export class TrialPromises {
       isRepair: mistakes.get(own.stored.hash) === hash && !running,
       wasAble:
         !running && checks.every(({ verdict, lastError, role }) => role || (verdict === 'up' && lastError === null)),
-      proven: running ? [] : own.setup.services.filter((service) => hasPassed(service, checks)),
+      // A typo that was forced on one director is no reference for the cluster.
+      proven:
+        running || mistakes.has(own.stored.hash)
+          ? []
+          : own.setup.services.filter((service) => hasPassed(service, checks)),
       earlierUndo: own.supervisor.components.activeConfig.undone,
       wasClean: isAlike && verifyState(own.stored.config, listViews()).every(isNotice),
       aliveMs: time.nowMs,

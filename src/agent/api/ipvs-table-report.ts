@@ -6,9 +6,9 @@
 
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { SORRY_SERVER_NAME } from '../../model/destination-label.ts';
 import type { DestinationState, ServiceState } from '../../model/status/agent-state.ts';
 import { areSameRates } from '../../model/status/traffic-rates.ts';
-import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
 import type { DesiredService } from '../ipvs/table/desired-table.ts';
 import { isReservedMark } from '../ipvs/table/failover-connection-relay.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';

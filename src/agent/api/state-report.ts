@@ -2,6 +2,7 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { getVrrpParameters } from '../../model/config/vrrp-compatibility.ts';
+import { SORRY_SERVER_NAME } from '../../model/destination-label.ts';
 import type {
   AgentState,
   CheckState,
@@ -17,7 +18,6 @@ import { formatConflictAlarms } from '../../model/status/vrrp-conflicts.ts';
 import { formatHmacAlarms } from '../../model/status/vrrp-hmac-status.ts';
 import { formatRouteAlarms } from '../../model/status/vrrp-route-status.ts';
 import { formatTrackerAlarm } from '../../model/status/vrrp-tracker-status.ts';
-import { SORRY_SERVER_NAME } from '../checks/health/probes-from-config.ts';
 import type { Override } from '../ipvs/table/weight-override.ts';
 import type { TableView } from '../ipvs/table-reconciler.ts';
 import type { FullReport, InstanceReport, TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';

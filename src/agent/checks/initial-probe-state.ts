@@ -6,9 +6,9 @@
 
 import type { Config } from '../../model/config/config.ts';
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
+import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '../../model/destination-label.ts';
 import { findSuccessors } from './health/carry-over.ts';
-import { type ProbePlan, type ProbeSpec, SORRY_SERVER_NAME, splitRoleProbes } from './health/probes-from-config.ts';
+import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
 import type { KernelWeights } from './kernel-weights.ts';
 import type { InitialProbeState, Prober } from './prober.ts';
 

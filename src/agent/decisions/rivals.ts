@@ -33,6 +33,8 @@ export interface Rival {
   readonly isUnheard: boolean;
   /** Set if the peer's advertisements arrive, and it stays MASTER all the same. */
   readonly isDeaf?: boolean;
+  /** Set if the contest began when this director preempted the peer. */
+  readonly hasPreempted?: boolean;
   readonly hasSameConfig: boolean;
   /** Set while this director is a BACKUP beside two MASTERs, and for a short time afterwards. */
   readonly awaitsWinner?: true;
@@ -70,19 +72,22 @@ export function decideRivals(
     const cause = `${rival.peer} is MASTER too, and its advertisements do not arrive`;
     if (rival.hold && report?.state === 'MASTER') messages.push({ type: 'concede', instance: name, cause });
   }
-  return { rivals, ignored: listIgnored(view, rivals, before), messages };
+  return { rivals, ignored: listIgnored(view, reports, rivals, before), messages };
 }
 
 function listIgnored(
   { stored, peers, nowMs }: AgentView,
+  reports: ReadonlyMap<string, InstanceReport>,
   rivals: RivalDecision['rivals'],
   before: RivalDecision | undefined,
 ): RivalDecision['ignored'] {
   const ignored = new Map<string, { peer: string; untilMs: number }>();
   for (const { name, ids } of listLocalInstances(stored)) {
-    const rival = rivals.get(name);
-    const entry =
-      rival?.isDeaf && rival.hold ? { peer: rival.peer, untilMs: nowMs + RETRY_MS } : before?.ignored.get(name);
+    const [rival, last] = [rivals.get(name), before?.rivals.get(name)];
+    // Two MASTERs lower their priorities, so VRRP can end the contest before this director concedes.
+    const hasLost = last?.hasPreempted && reports.get(name)?.state === 'BACKUP';
+    const winner = rival?.isDeaf && rival.hold ? rival.peer : hasLost && last.peer;
+    const entry = winner ? { peer: winner, untilMs: nowMs + RETRY_MS } : before?.ignored.get(name);
     const claims = entry && peers.all.find(({ director }) => director === entry.peer)?.lastMessage?.masters;
     if (entry && nowMs < entry.untilMs && hasAny(claims, ids)) ignored.set(name, entry);
   }
@@ -118,7 +123,17 @@ function rate(
     silentSinceMs: Math.round(vrrp.reported.atMs),
   };
   const isDeaf = silentMs < patienceMs;
-  return { peer: peer.director, contestMs, hold: givesWay ? hold : undefined, isUnheard, isDeaf, hasSameConfig };
+  const hasPreempted = beganByPreemption(report, before);
+  const rival = { peer: peer.director, contestMs, isUnheard, isDeaf, hasPreempted, hasSameConfig };
+  return { ...rival, hold: givesWay ? hold : undefined };
+}
+
+/** A takeover just after an advertisement is a preemption, unless the MASTER was resigning. */
+function beganByPreemption(report: InstanceReport, before: Rival | undefined): boolean {
+  const { state, since, lastAdvert } = report;
+  if (state !== 'MASTER') return false;
+  if (before?.hasPreempted) return true;
+  return !!lastAdvert?.priority && lastAdvert.at <= since && since - lastAdvert.at < getPatienceMs(report);
 }
 
 /**

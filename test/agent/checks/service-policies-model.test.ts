@@ -2,10 +2,11 @@
  * Property test of drains, health statuses and service policies against a fake kernel. The invariants must hold for any
  * order of events, with agent restarts at any point.
  */
+
 import fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { CheckState, HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
-import { buildProbePlan, SORRY_SERVER_NAME } from '../../../src/agent/checks/health/probes-from-config.ts';
+import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { buildInitialStates } from '../../../src/agent/checks/initial-probe-state.ts';
 import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
@@ -16,6 +17,7 @@ import { planTableChanges } from '../../../src/agent/ipvs/table/table-diff.ts';
 import type { TableInputs } from '../../../src/agent/ipvs/table/table-inputs.ts';
 import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { destinationKey, type IpvsChange } from '../../../src/agent/wire/ipvs.ts';
+import { SORRY_SERVER_NAME } from '../../../src/model/destination-label.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';

@@ -3,8 +3,7 @@
  * port, whatever its name or its place in the list. Does no I/O.
  */
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { getDestinationLabel } from '../../../model/destination-label.ts';
-import { SORRY_SERVER_NAME } from './probes-from-config.ts';
+import { getDestinationLabel, SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 import type { ServiceHealth } from './service-health.ts';
 
 export interface Successor {

@@ -9,7 +9,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { type CheckConfig, describeCheck, usesPort } from '../../../model/config/health-check.ts';
 import { buildProbePath, listProbeEndpoints, type ProbePath } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, Mode, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { getDistinguishingPort } from '../../../model/destination-label.ts';
+import { getDistinguishingPort, SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 
 /** A health check together with the address and port to probe. */
 export interface ProbeSpec {
@@ -25,9 +25,6 @@ export interface ProbeSpec {
    */
   readonly path?: ProbePath;
 }
-
-/** The name under which a sorry server is listed among the realservers. No realserver can have this name. */
-export const SORRY_SERVER_NAME = 'sorry server';
 
 /** A destination of a service and the keys of its probes. */
 export interface CheckedDestination {

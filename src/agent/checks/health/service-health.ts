@@ -8,7 +8,7 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, updateFailOpen } from './fail-open.ts';
 import { type Quorum, updateQuorum } from './quorum.ts';
-import type { HealthyWeight } from './service-tracker.ts';
+import { evaluateHealthyWeight, type HealthyWeight } from './service-tracker.ts';
 import { type Lead, type ServingStandbys, updateStandbys } from './standbys.ts';
 import { chooseSuspects, type Doubt } from './suspects.ts';
 
@@ -209,8 +209,12 @@ function takeTurns(
   const standbys = updateStandbys(before.standbys, inputs, nowMs);
   const isInReserve =
     standbys === null || (defersStandbys && standbys.failBackMs === null && all.some(isFailingNormal));
+  // A realserver that has just been made a standby serves until its replacements have results.
+  const isUndecided = standbys === null && evaluateHealthyWeight(inputs.normal, quorum.weight) === 'unknown';
+  const isReserve = ({ name, isStandby }: ServiceMember): boolean =>
+    isStandby === true && !(isUndecided && before.servingSince.has(name));
   const waits = (member: ServiceMember): boolean =>
-    isInReserve ? member.isStandby === true : standbys.failBackMs !== null && !isInterim(member);
+    isInReserve ? isReserve(member) : standbys.failBackMs !== null && !isInterim(member);
   return { standbys, waiting: new Set(members.filter((own) => isServing(own) && waits(own)).map(({ name }) => name)) };
 }
 

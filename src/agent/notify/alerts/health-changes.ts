@@ -1,8 +1,8 @@
 /** Compares two health snapshots to find the realservers and services that went down or came up. Does no I/O. */
 
-import { formatDestinationLabel } from '../../../model/destination-label.ts';
+import { formatDestinationLabel, SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 import { type CheckState, combineStatuses, type HealthStatus } from '../../checks/health/check-state.ts';
-import { type ProbePlan, SORRY_SERVER_NAME } from '../../checks/health/probes-from-config.ts';
+import type { ProbePlan } from '../../checks/health/probes-from-config.ts';
 
 interface HealthEntry {
   /**

@@ -13,6 +13,7 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers, isManualWeight } from '../../../model/status/drain.ts';
+import { findOtherNames, findUnlistedQuorumLosses } from './unapplied-topology.ts';
 
 export interface DrainRequest {
   /** The realservers to drain. Each entry is a realserver name, a group name, or a pattern with * and ?. */
@@ -123,8 +124,9 @@ export function findDrainObjections(
   states: readonly AgentState[],
   targets: readonly DrainTarget[],
 ): string[] {
-  return collectObjections(states, (state) =>
-    selectDirectorConfig(config, state.director).services.flatMap((service) => {
+  return collectObjections(states, (state) => {
+    const own = selectDirectorConfig(config, state.director);
+    const listed = own.services.flatMap((service) => {
       // Skip realservers that are already drained on this director: draining them again changes nothing.
       const leaving = new Set(
         targets
@@ -134,8 +136,9 @@ export function findDrainObjections(
       );
       const current = withOverriddenWeights(service, state.overrides);
       return findServiceObjections(current, leaving, findServingRealservers(state, service.name));
-    }),
-  );
+    });
+    return [...findOtherNames(config, state, targets), ...listed, ...findUnlistedQuorumLosses(own, state, targets)];
+  });
 }
 
 /**

@@ -139,7 +139,7 @@ function groupInstances({ instances, syncGroups }: Config): InstanceGroup[] {
   });
 }
 
-function selectGroups(config: Config, { instance, to, back }: FailoverRequest): InstanceGroup[] {
+export function selectGroups(config: Config, { instance, to, back }: FailoverRequest): InstanceGroup[] {
   const instanceGroups = groupInstances(config);
   const wanted = new Set([instance].flat());
   if (instance !== null) return instanceGroups.filter((group) => group.some(({ name }) => wanted.has(name)));

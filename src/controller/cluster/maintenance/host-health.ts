@@ -68,7 +68,8 @@ function findServiceHealthProblem(
     .flatMap((destination) => destination.checks);
   const probeMs = Math.max(0, ...checks.map(({ timing }) => timing.intervalMs + timing.timeoutMs));
   const found = state.checks.filter((check) => check.service === service.name && check.realserver === realserver);
-  if (found.length < checks.length) return `${state.director} has not started checking it yet`;
+  // The agent runs and lists equal checks only once, so their numbers cannot be compared.
+  if (found.length === 0 && checks.length > 0) return `${state.director} has not started checking it yet`;
   const bad = found.find(({ verdict, lastError, role }) =>
     role ? verdict === 'unknown' : verdict !== 'up' || lastError !== null,
   );

@@ -3,7 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { listRoleAndStandbyKeys } from '../../../model/config/roles-and-standbys.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
+import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
@@ -52,8 +52,6 @@ function verifyKeys(director: string, service: ServiceConfig, state: AgentState)
   return [createStateFinding('state.keys_unsupported', { director, service: service.name }, message, hints)];
 }
 
-/** The name under which an agent reports a sorry server. No realserver can have this name. */
-const SORRY_SERVER = 'sorry server';
 const FAIL_OPEN_NOTE = '; traffic is still sent to them (fail_open)';
 const SORRY_NOTE = '; clients get the sorry server';
 
@@ -86,7 +84,7 @@ function verifyService(
       weight > 0 && name !== null ? getDestinationLabel({ realservers }, { name, port }) : [],
     ),
   );
-  weighted.delete(SORRY_SERVER);
+  weighted.delete(SORRY_SERVER_NAME);
   if (weighted.size === 0 && realservers.every(({ weight }) => weight === 0)) {
     const message = `the topology gives no realserver of service ${name} a weight, so ${director} sends them no clients`;
     return [createStateFinding('state.service_disabled', subject, message)];
@@ -94,7 +92,7 @@ function verifyService(
   const fallback = policy?.failOpen ? FAIL_OPEN_NOTE : policy?.sorry === 'serves' ? SORRY_NOTE : '';
   return verifyHealth(
     subject,
-    checks.filter(({ realserver }) => realserver !== SORRY_SERVER),
+    checks.filter(({ realserver }) => realserver !== SORRY_SERVER_NAME),
     weighted,
     fallback,
   );

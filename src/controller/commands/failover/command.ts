@@ -14,10 +14,12 @@ import {
   FailoverRefusedError,
   type FailoverRequest,
   planFailover,
+  selectGroups,
   UnfitTargetError,
   validateFailoverRequest,
 } from '../../cluster/failover/failover-plan.ts';
 import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/hand-over-result.ts';
+import { findTakenRoles, listPreemptionWarnings } from '../../cluster/failover/taken-roles.ts';
 import { handOverWithTest } from '../../cluster/failover/tested-hand-over.ts';
 import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
 import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
@@ -181,6 +183,10 @@ async function moveRoles(
   ];
   if (verification === null)
     problems.push({ kind: 'interrupted', message: 'interrupted before the verification', hints: [] });
+  for (const warning of listPreemptionWarnings(config, views, moved)) output.warn(warning);
+  const selected = selectGroups(config, request).flatMap((group) => group.map(({ name }) => name));
+  for (const message of problems.length > 0 ? [] : findTakenRoles(selected, moved, views, await pool.poll()))
+    problems.push({ kind: 'failed', message, hints: ['lvsctl status says why'] });
   return finishCommand(output, problems, buildFailoverDocument(config.cluster, plan, done, verification));
 }
 

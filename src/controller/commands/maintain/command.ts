@@ -2,12 +2,15 @@
 
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { listReadStates } from '../../../model/status/director-view.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import { TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
+import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
 import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
+import { findMissingChecks, findOtherNames } from '../../cluster/drain/unapplied-topology.ts';
 import { FatalHostError } from '../../cluster/host-failure.ts';
 import {
+  listDrainTargets,
   type MaintainedHost,
   previewBatches,
   selectMaintenanceHosts,
@@ -192,10 +195,14 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
       doing: reporter.doing,
       stopping,
       time: SYSTEM_POLL_CLOCK,
-    }).catch((error: unknown) => {
+    }).catch(async (error: unknown) => {
+      const views = stopping() ? [] : await connections.views().catch(() => []);
+      printLeftoverDrains(output, findMaintenanceDrains(listReadStates(views)), []);
       throw toLockFailure(error, first);
     });
-    printLeftoverDrains(output, findMaintenanceDrains(states), hosts);
+    const unapplied = findUnapplied(cluster, states, hosts, options);
+    printLeftoverDrains(output, findMaintenanceDrains(states), unapplied.length > 0 ? [] : hosts);
+    if (unapplied.length > 0) throw new Failure(EXIT.policy, `no maintenance was started: ${unapplied.join('; ')}`);
     if (options.check) return printDryRun(cluster, hosts, states, { ...options, ...settings, what: work.what }, output);
     // The work and its undo keep their records in the same place.
     if (options.again) await work.forget(hostNames);
@@ -225,6 +232,20 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     progress.end();
     interrupt.end();
   });
+}
+
+/** A local command may itself apply the topology. */
+function findUnapplied(
+  { config }: LoadedCluster,
+  states: readonly AgentState[],
+  hosts: readonly MaintainedHost[],
+  { local }: MaintainOptions,
+): string[] {
+  const targets = listDrainTargets(hosts);
+  return collectObjections(states, (state) => [
+    ...findOtherNames(config, state, targets),
+    ...(local ? [] : findMissingChecks(config, state, targets)),
+  ]);
 }
 
 function translateUnknownNames<Result>(find: () => Result): Result {

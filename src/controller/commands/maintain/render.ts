@@ -60,7 +60,8 @@ export function finishMaintenance(output: Output, cluster: string, end: Maintena
   output.text(formatRecap([...end.hosts.map(toHostRecap), ...end.notBegun.map(toSkippedRecap)], output.style));
   if (end.verification !== null) printVerification(end.verification, output);
   printLeftovers(output, end);
-  for (const { realserver, why } of end.undrained) output.warn(`${realserver} has failed, but is not drained: ${why}`);
+  for (const { realserver, why } of end.undrained)
+    output.warn(`${realserver} has failed, and may still get clients: ${why}`);
   return finishCommand(output, listMaintenanceProblems(end), buildMaintenanceDocument(cluster, end));
 }
 

@@ -18,7 +18,7 @@ export function describeService(config: ServiceConfig): object {
     fwmark: externalMark === undefined ? mark : { mark, external: true, family: `ipv${externalMark.family}` },
     mode,
     ftp: ftpPorts?.length === 0 ? false : ftpPorts,
-    tunnel: mode === 'tun' || (sorry?.kind === 'host' && sorry.mode === 'tun') ? tunnel : null,
+    tunnel,
     scheduler:
       schedulerPort || schedulerFallback !== hasFallbackFlag(scheduler)
         ? { name: scheduler, flags: schedulerPort ? ['port'] : [], fallback: schedulerFallback }

@@ -4,6 +4,8 @@ import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
 export type Table = Readonly<Record<string, Readonly<Record<string, Partial<DestinationState>>>>>;
 
+const ADDRESSES = { web1: '10.77.1.21', web2: '10.77.1.22', db1: '10.77.1.23' };
+
 /** @param table - realservers by service; each defaults to weight 1 and no connections */
 export function buildDrainState(director: string, table: Table, change: Partial<AgentState> = {}): AgentState {
   const services = Object.entries(table).map(([name, realservers]): ServiceState => {
@@ -11,7 +13,7 @@ export function buildDrainState(director: string, table: Table, change: Partial<
     const destinations = Object.entries(realservers).map(([one, more]): DestinationState => {
       const idle = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
       const counts = { weight: 1, active: 0, inactive: 0, persistent: 0, ...idle };
-      return { name: one, address: '10.77.1.21', port: 80, forward: 'dr', ...counts, ...more };
+      return { name: one, address: ADDRESSES[one] ?? '10.77.1.29', port: 80, forward: 'dr', ...counts, ...more };
     });
     return { name, ...listener, scheduler: 'wrr', flags: [], persistenceMs: 0, destinations };
   });

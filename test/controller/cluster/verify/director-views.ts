@@ -59,7 +59,7 @@ export function buildServiceState(
   };
   const destinations = checks.map(({ realserver, verdict }) => ({
     name: realserver,
-    address: '10.77.1.21',
+    address: realserver === 'web2' ? '10.77.1.22' : '10.77.1.21',
     port: 80,
     forward: 'dr',
     weight: verdict === 'up' || failOpen ? 1 : 0,

@@ -3,8 +3,9 @@
  * probe is no failure. Does no I/O.
  */
 import type { AgentState, CheckState } from '../../../../model/status/agent-state.ts';
-import { type DirectorView, isRead, isUnread } from '../../../../model/status/director-view.ts';
+import { type DirectorView, isRead, isUnread, listReadStates } from '../../../../model/status/director-view.ts';
 import { findJoinProblem } from '../../announcement/await-announcement.ts';
+import { listServiceChecks } from '../../verify/service-lookup.ts';
 import type { MaintainedHost } from '../batches.ts';
 import { listDownTrackers, listServingTrackers } from '../host-health.ts';
 
@@ -83,7 +84,7 @@ export class HealthHistory {
     const view = views.find(({ director }) => director === name);
     // If no director answers, the controller's own network is the likely cause.
     if (view === undefined || !views.some(isRead)) return [];
-    const record = recordDirector(view, host, this.#directors.get(name), nowMs);
+    const record = recordDirector(view, views, host, this.#directors.get(name), nowMs);
     this.#directors.set(name, record);
     return record.trouble === null ? [] : [record.trouble];
   }
@@ -165,6 +166,7 @@ function judgeRealserver({ name, drainTarget }: WatchedHost, witnesses: readonly
 
 function recordDirector(
   view: DirectorView,
+  views: readonly DirectorView[],
   host: WatchedHost,
   last: DirectorRecord | undefined,
   nowMs: number,
@@ -174,7 +176,7 @@ function recordDirector(
   const excused = new Set([...host.excused].filter((key) => !working.includes(key)));
   const fault = isUnread(view)
     ? `it is not responding: ${view.silence}`
-    : findOwnFault(view.state, { ...host, excused });
+    : (findOwnFault(view.state, { ...host, excused }) ?? findLostService(view.state, listReadStates(views)));
   const startedAt = isRead(view) ? view.state.startedAt : last?.startedAt;
   const hasRestarted = startedAt !== (last?.startedAt ?? startedAt);
   // A lost SSH connection is no lapse, because clients do not notice it.
@@ -189,6 +191,36 @@ function describeFault(fault: string | null, isLasting: boolean, lapsesMs: reado
   if (lapsesMs.length >= 2)
     return { why: `second fault within a minute: ${fault ?? 'its agent restarted'}`, isFailure: true };
   return fault === null ? null : { why: fault, isFailure: isLasting };
+}
+
+/** Finds a service that lacks its quorum on this director, because of checks that pass on another one. */
+function findLostService(own: AgentState, all: readonly AgentState[]): string | null {
+  for (const { name, quorum } of own.policies ?? []) {
+    if (quorum.state !== 'down') continue;
+    const failing = listOrdinaryChecks(own, name).filter(({ verdict, lastError }) => verdict === 'down' && lastError);
+    // One director always notices a change first, so each must have probed again since the other's verdict.
+    const contradicts = (peer: AgentState, { realserver, check, since, ranAt }: CheckState): boolean =>
+      listOrdinaryChecks(peer, name).some(
+        (other) =>
+          other.realserver === realserver &&
+          other.check === check &&
+          other.verdict === 'up' &&
+          other.lastError === null &&
+          peer.at - (other.ranAt ?? 0) < own.at - since &&
+          own.at - (ranAt ?? 0) < peer.at - other.since,
+      );
+    const witness = all.find(
+      (peer) =>
+        peer.policies?.some((other) => other.name === name && other.quorum.state === 'up') &&
+        failing.some((check) => contradicts(peer, check)),
+    );
+    if (witness !== undefined) return `the checks of service ${name} fail here, but pass on ${witness.director}`;
+  }
+  return null;
+}
+
+function listOrdinaryChecks(state: AgentState, service: string): readonly CheckState[] {
+  return listServiceChecks(state, service).filter(({ role }) => !role);
 }
 
 /** Leaves out what the maintenance of another host causes, such as a silent peer or a tracked service that is down. */

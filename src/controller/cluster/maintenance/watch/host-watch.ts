@@ -162,7 +162,8 @@ export class HostWatch {
           '/v1/drain',
           bodies.map((body) => ({ ...body, owner })),
         );
-        obstacle = broadcast.failures[0]?.message;
+        const [failure] = broadcast.failures;
+        obstacle = failure && `${failure.message}; if the drain has arrived, lvsctl undrain ${host.name} ends it`;
       }
       if (obstacle === undefined) this.undrained.delete(host);
       else if (this.undrained.has(host)) this.undrained.set(host, obstacle);
