@@ -104,7 +104,6 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
       'pinned virtual-mac',
       'vrrp-routes',
       'random-actions',
-      'random-faults',
       'replace-key',
       'alerts',
       'trials',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
-import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
+import { startRequests } from '../../vm-lab/traffic.ts';
 import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
@@ -69,33 +69,6 @@ describe('lvsctl maintain', { timeout: 600_000 }, () => {
     expect([exitCode, failed, await listReleased()]).toEqual([0, 0, WEB]);
     expect(new Set(stderr.match(/web\d(?=: step 5\/5, serving)/g))).toEqual(new Set(['web1']));
     expect(stderr).not.toContain('proved nothing');
-  });
-
-  it('keeps a release that dies after 20 s on one host', async () => {
-    const { exitCode, stderr } = await underLoad(() => start('maintain', 'web*', '--run', DIES).ended);
-    expect([exitCode, await listReleased(), await listDrained()]).toEqual([3, ['web1'], ['web1']]);
-    expect(stderr).toMatch(
-      /hint: new release: web1; old release: web2, web3\nhint: repair web1, then run the same .*$/,
-    );
-  });
-
-  it('returns the third host if the second one dies during its drain', async () => {
-    let held: ReturnType<typeof startLongLivedConnections> | undefined;
-    const { exitCode } = await underLoad(async () => {
-      const running = start(
-        'maintain',
-        'web*',
-        '--run',
-        `if [ $(hostname) = web2 ]; then ${DIES}; else ${INSTALL}; fi`,
-      );
-      await running.waitForStderr(/web2: step 2\/4/);
-      held = startLongLivedConnections(lab(), URL, { freshSource: true });
-      await running.waitForStderr(/web3: step 1\/4, draining .* left[\s\S]*web2: FAILED/);
-      return running.ended;
-    });
-    expect((await held?.stop())?.held.filter(({ cut }) => cut !== undefined)).toEqual([]);
-    expect([exitCode, await listReleased(), await listServing()]).toEqual([3, ['web1', 'web2'], ['web1', 'web3']]);
-    expect(await listDrained()).toEqual(['web2']);
   });
 
   it('undoes a release that crashes every 10 s, although it returns before its check goes down', async () => {

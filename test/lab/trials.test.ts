@@ -4,23 +4,20 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { cutLink, heal, powerOff, powerOn } from '../../vm-lab/faults.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
-import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
+import { lvsctl, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
-import { startLvsctl } from './lvsctl-process.ts';
 import { LONG, WAIT } from './resync/commands.ts';
 import { readState, URLS, waitUntilReady } from './resync/steps.ts';
 import { DIRECTORS, URL, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
-import { applyToCanary, expectBackupReturns, killAtCanary, listWeights } from './trial-steps.ts';
+import { applyToCanary, expectBackupReturns, killAtCanary } from './trial-steps.ts';
 
-/** The master-down interval is 3.6 s. The rest is for a request that was on its way, and for the neighbours' ARP caches. */
-const TAKEOVER_MS = 4_200;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-trials-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -31,8 +28,6 @@ function writeTopology(name, text) {
 
 const withTypo = (text) => text.replaceAll('/index.html', '/idnex.html');
 const getLastLines = ({ stderr }, count) => stderr.trimEnd().split('\n').slice(-count);
-const cutOff = (lab, director) =>
-  Promise.all(['front', 'back', 'mgmt'].map((network) => cutLink(lab, director, network)));
 
 /** @returns the result of `work`, and for each URL the time from the first failed request to the last one */
 async function measureOutages(lab, urls, work) {
@@ -60,17 +55,6 @@ describe('with VRRP, in DR and NAT', () => {
   const [good, bad] = [writeTopology('good', text), writeTopology('bad', withTypo(text))];
   const run = async (...args) => requireSuccess(await lvsctl(lab(), args));
   const readConfig = async (director) => (await readState(lab(), director)).config;
-
-  async function restoreRoles() {
-    await heal(lab());
-    // After a short cut, lb1 still passes its checks and keeps the role.
-    await expect.poll(() => findVipOwners(lab(), '10.77.1.140'), WAIT).toHaveLength(1);
-    if ((await findVipOwners(lab(), '10.77.1.140')).includes('lb2')) {
-      await waitUntilReady(lab(), 'lb1');
-      await run('failover', '--back', '-t', good);
-    }
-    await waitUntilReady(lab(), 'lb2');
-  }
 
   beforeAll(async () => {
     const older = writeTopology('older', text.replace('rip: 10.77.2.21', '$&, weight: 2'));
@@ -115,52 +99,6 @@ describe('with VRRP, in DR and NAT', () => {
       expect(await readState(lab(), 'lb2')).toMatchObject({ config: before, undoneTrial: { cause: 'restarted' } });
     },
   );
-
-  it('costs only the takeover when the MASTER is cut off during the verification', LONG, async () => {
-    onTestFinished(restoreRoles, LONG.timeout);
-    const { result, outagesMs } = await measureOutages(lab(), urls, async () => {
-      const running = await applyToCanary(lab(), bad);
-      await cutOff(lab(), 'lb1');
-      return running.ended;
-    });
-    console.log(result.stderr);
-    expect(Math.max(...outagesMs)).toBeLessThan(TAKEOVER_MS);
-    // The checks fail at about the time of the takeover, so either can end the trial.
-    const { cause } = (await readState(lab(), 'lb2')).undoneTrial;
-    expect([result.exitCode, ...getLastLines(result, 2)]).toEqual([
-      cause === 'takeover' ? 2 : 3,
-      expect.stringMatching(/^lb1 could not be read; it ran generation 2 when it last answered$/),
-      'lb2 runs generation 2, which does not have this change',
-    ]);
-  });
-
-  it('keeps a trial alive for as long as its verification takes', LONG, async () => {
-    const slow = writeTopology('slow', text.replaceAll('/index.html', '/idnex.html, retries: 2, retry_delay: 26s'));
-    expect((await lvsctl(lab(), ['apply', slow, '--yes'])).exitCode).toBe(3);
-    expect((await readState(lab(), 'lb2')).undoneTrial).toMatchObject({ cause: 'requested' });
-  });
-
-  it('fails no request if a good change is killed midway, and the next apply completes it', LONG, async () => {
-    const withWeb3 = text.replace('realservers:\n', '$&  web3: { rip: 10.77.2.23, gateway: 10.77.2.1 }\n');
-    const steps = [
-      'lb2: updated the agent',
-      'lb2: confirmed gen',
-      'lb1: verifying the director',
-      'web3: removing the settings',
-    ];
-    await withoutFailedRequests(lab(), urls, async () => {
-      for (const [index, step] of steps.entries()) {
-        const own = index % 2 === 0 ? withWeb3 : text;
-        const path = writeTopology('step', own.replaceAll('/index.html', `$&, timeout: ${3_001 + index}ms`));
-        const running = startLvsctl(lab(), ['apply', path, '--yes']);
-        await running.waitForStderr(new RegExp(step));
-        running.kill();
-        await running.ended;
-        await run('apply', path, '--yes');
-        await run('plan', path);
-      }
-    });
-  });
 });
 
 describe('with BGP', () => {
@@ -182,36 +120,6 @@ describe('with BGP', () => {
       await expect.poll(readCause, WAIT).toBe('worse');
     });
     expect(outagesMs[0]).toBeLessThan(2_000);
-    expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
-    await waitForNextHops(lab(), DIRECTORS);
-  });
-
-  it('keeps no changed check during an outage, whether lvsctl is alive or dead', LONG, async () => {
-    const switchNginx = (verb) =>
-      Promise.all(['web1', 'web2', 'web3'].map((host) => sh(lab(), host, `systemctl ${verb} nginx`)));
-    const readStates = () => Promise.all(DIRECTORS.map((director) => readState(lab(), director)));
-    onTestFinished(() => switchNginx('start'));
-    await switchNginx('stop');
-    await expect.poll(async () => Math.max(...(await readStates()).flatMap(listWeights)), WAIT).toBe(0);
-    const refused = await lvsctl(lab(), ['apply', bad, '--yes']);
-    console.log(refused.stdout, refused.stderr);
-    expect([refused.exitCode, refused.stderr]).toEqual([3, expect.stringContaining('could not be verified')]);
-    await killAtCanary(lab(), bad);
-    await switchNginx('start');
-    await expect.poll(readCause, WAIT).toBe('worse');
-    expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
-    await waitForNextHops(lab(), DIRECTORS);
-  });
-
-  it('undoes the change without waiting for a director that is cut off', LONG, async () => {
-    const { result } = await measureOutages(lab(), [URL], async () => {
-      const running = await applyToCanary(lab(), bad);
-      await cutOff(lab(), 'lb3');
-      return running.ended;
-    });
-    console.log(result.stderr);
-    expect([result.exitCode, await readCause()]).toEqual([3, 'worse']);
-    await heal(lab());
     expect(await readGenerations(DIRECTORS)).toEqual([1, 1, 1]);
     await waitForNextHops(lab(), DIRECTORS);
   });

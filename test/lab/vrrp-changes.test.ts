@@ -9,15 +9,7 @@ import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
-import {
-  findArpResponders,
-  findForceFlags,
-  findVipOwners,
-  lvsctl,
-  sendRequests,
-  sh,
-  situationPath,
-} from './cluster-commands.ts';
+import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests();
@@ -179,19 +171,28 @@ it('adds an instance in a sync group with the running one, without moving the ro
   await applyFile(BASE);
 });
 
-it('keeps the role while a wrong check path is applied and repaired', async () => {
-  const roles = await readRoles();
-  await lvsctl(lab(), ['apply', situationPath('cluster/wrong-check-path'), '--yes', ...(await findForceFlags())]);
-  const haveVerdict = (wanted: string) => async () => {
-    const states = await Promise.all([readState('lb1'), readState('lb2')]);
-    return states.every(({ checks }) => checks.every(({ verdict }) => verdict === wanted));
+it('leaves no hold after both directors have got new addresses', async () => {
+  const renumber = async (from, to) => {
+    for (const [index, director] of ['lb1', 'lb2'].entries()) {
+      const change = (verb, tens) => `ip address ${verb} 10.77.1.${tens}${index + 1}/24 dev eth1`;
+      await sh(lab(), director, `${change('del', from)}; ${change('add', to)}`);
+    }
+    await expect.poll(async () => (await readRoles()).join(), { timeout: 30_000 }).toMatch(/^FAULT.*,FAULT/);
+    const path = join(folder, 'renumbered.yaml');
+    writeFileSync(path, readFileSync(BASE, 'utf8').replaceAll('eth1: 10.77.1.1', `eth1: 10.77.1.${to}`));
+    await applyFile(path);
+    return path;
   };
-  await eventually(haveVerdict('down'), Boolean, 40_000);
-  await applyFile(BASE);
-  await eventually(haveVerdict('up'), Boolean, 40_000);
-  await expectBothServe();
-  expect(await readRoles()).toEqual(roles);
-});
+  const path = await renumber(1, 6);
+  expect([(await readState('lb1')).holds, (await readState('lb2')).holds]).toEqual([[], []]);
+  for (let count = 0; count < 2; count++) {
+    const to = (await findVipOwners(lab(), VIP)).includes('lb1') ? 'lb2' : 'lb1';
+    const { exitCode, stderr } = await lvsctl(lab(), ['failover', '--to', to, '-t', path]);
+    expect([exitCode, await findVipOwners(lab(), VIP)], stderr).toEqual([0, [to]]);
+    await expectBothServe();
+  }
+  await renumber(6, 1);
+}, 600_000);
 
 it('replaces a director that is powered off in one apply', async () => {
   await sh(lab(), 'lb2', 'sync');
