@@ -20,7 +20,10 @@ export class CommandPromises {
   /** The run that has last sent each request to each director. A hold goes by its owner and instance. */
   readonly #senders = new Map();
   readonly #maintained = new Set();
-  /** The services that have had a realserver, by director. A new one has no clients before that. */
+  /**
+   * The services that have had a realserver, by director. A new one has no clients before that, and one with
+   * `only_when_master` starts anew on each MASTER.
+   */
   #started;
   /** Since when each host with a release that has crashed is down. */
   readonly #crashedMs = new Map();
@@ -110,6 +113,7 @@ export class CommandPromises {
     const keys = this.#cluster.directors.flatMap((own) =>
       own.setup.services.flatMap((service) => {
         const key = `${own.name} ${service.id}`;
+        if (service.config.onlyWhenMaster && !this.#cluster.claims(own, service.vip)) return [];
         return isWanted(key, () => this.#cluster.listTargets(own, service).length > 0) ? key : [];
       }),
     );
@@ -120,8 +124,9 @@ export class CommandPromises {
     const { job, hosts, isDisturbed, wasDone } = lvsctl;
     const failure = this.#findKnownFailure(lvsctl);
     if (failure) this.#break(12, lvsctl, `reports success, but ${failure}`);
-    // A fault or another operator may have taken the result back since.
-    if (job.isDone?.(lvsctl) === false && !(isDisturbed && wasDone))
+    // A fault, another operator or a preemption that it has warned of may have taken the result back since.
+    const mayBeUndone = isDisturbed || /warning: \S+ can take .* because it preempts/.test(lvsctl.output);
+    if (job.isDone?.(lvsctl) === false && !(mayBeUndone && wasDone))
       this.#break(12, lvsctl, 'reports success, but has not done its work');
     for (const [name, host] of hosts)
       if (host.release?.flaw === 'crashes' && this.#isKnown(this.#crashedMs.get(host) ?? Infinity))
@@ -148,7 +153,11 @@ export class CommandPromises {
     const locked = this.#cluster.hosts.find(isLocked);
     if (locked) return `a lock on ${locked.name}`;
     const isUnreported = (pattern) => exitCode === EXIT.success || !new RegExp(pattern).test(output);
-    const [drained] = this.#listDrains(lvsctl).filter((name) => isUnreported(`lvsctl undrain ${name}\\b`));
+    // A run that succeeds has returned its own hosts, and may only name others.
+    const [drained] = this.#listDrains(lvsctl).filter((name) => {
+      const hint = new RegExp(`lvsctl undrain ${name}\\b`);
+      return lvsctl.hosts.some(([own]) => own === name) ? isUnreported(hint) : !hint.test(output);
+    });
     if (drained) return `a drain of ${drained}`;
     const claimsAll = ['apply', 'rollback'].includes(argv[0]) && exitCode === EXIT.success && !lvsctl.isDisturbed;
     for (const own of this.#cluster.directors.filter(({ answers }) => answers)) {

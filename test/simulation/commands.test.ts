@@ -56,6 +56,21 @@ describe('apply', () => {
     ]);
   });
 
+  it('does not take a service that is down for a new one if the only agent was stopped', async () => {
+    const faults = [
+      { type: 'stop', director: 1, forS: 60 },
+      { type: 'outage', realservers: ['api1'], forS: 60 },
+      { type: 'trial', atS: 20, forS: 90 },
+    ];
+    expect((await play({ directors: 1 }, ...faults)).ends).toEqual(['apply 2', 'apply 0']);
+  });
+
+  it('leaves no hold on a director whose agent starts after the plan', async () => {
+    const stopped = { type: 'stop', director: 2, forS: 10.2 };
+    const { ends, cluster } = await play({}, stopped, { type: 'trial', changesVrid: true, atS: 10, forS: 30 });
+    expect([ends, cluster.directors[1].savedHolds]).toEqual([['apply 0'], []]);
+  });
+
   it('costs only the takeover if the MASTER loses power during the trial of a typo', async () => {
     const faults = [
       { type: 'trial', hasTypo: true, forS: 60 },
@@ -179,6 +194,12 @@ describe('a topology file that the directors do not run', () => {
       3,
       expect.stringContaining('does not check web1 in service site'),
     ]);
+  });
+
+  it('starts no maintenance of a director that an interrupted apply has left outdated', async () => {
+    const partial = { type: 'apply', count: 1, forS: 30 };
+    const { runs } = await play({}, partial, { type: 'maintain', machines: ['directors'], atS: 5 });
+    expect([runs[1].exitCode, runs[1].output]).toEqual([3, expect.stringContaining('of lb1 is outdated')]);
   });
 
   it('lets no drain take the last realserver of a renamed service', async () => {

@@ -4,7 +4,7 @@
  * withdrawal.
  *
  * A *job* is `{listArguments, isDone, undo}`. The arguments follow the newest topology, and are undefined if it lacks
- * the hosts. `isDone` says whether the cluster is as exit code 0 claims.
+ * the hosts. `isDone` says whether the cluster is as exit code 0 claims. `onEnd` follows the first run.
  */
 import fc from 'fast-check';
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
@@ -89,9 +89,10 @@ export const COMMANDS = {
       reboots: fc.boolean(),
       flags: fc.subarray(['--serial=2', '--max-fail=1', '--min-healthy=0s', '--undo=deploy old']),
       interruption,
+      promotes: fc.boolean(),
     },
     describe: (fault) =>
-      `maintain ${[...fault.machines, ...(fault.flags ?? [])].join(' ')} installs ${describeRelease(fault)}${describeEnd(fault)}`,
+      `maintain ${[...fault.machines, ...(fault.flags ?? [])].join(' ')} installs ${describeRelease(fault)}${describeEnd(fault)}${fault.promotes ? '; a replica that it leaves drained gets the role' : ''}`,
     begin: maintain,
   },
   failover: {
@@ -122,11 +123,11 @@ export const COMMANDS = {
 
 /** @param first - the job of the first run */
 function perform({ operator, interruption }, job, first = job, repair = () => {}) {
-  const running = operator.run(first, interruption);
+  const running = operator.run(first, interruption).finally(first.onEnd);
   return async () => {
     const lvsctl = await running;
     repair();
-    await operator.complete(job, lvsctl?.exitCode === 0 && first === job);
+    await operator.complete(job, lvsctl?.exitCode === 0 && first.listArguments === job.listArguments);
   };
 }
 
@@ -145,13 +146,18 @@ const newVrid = (tree) => Object.values(tree.vrrp ?? { none: {} })[0].vrid++;
 
 function editFile({ cluster, promises, edits = [newWeight], changesVrid }) {
   cluster.provision();
-  const before = listRoles(cluster.stored);
+  const [before, modes] = [listRoles(cluster.stored), mapModes(cluster.stored)];
   const { tree, texts } = editTopology(cluster.topology, [...edits, ...(changesVrid ? [newVrid] : [])]);
   cluster.setTopology(tree, texts);
   // The site takes a role check for the truth, so a realserver fails as soon as it gets one.
   const getsRole = listRoles(cluster.stored).some((own) => !before.includes(own));
-  if (getsRole || !promises.canServeAll(cluster.stored)) promises.commands.noteFault();
+  const changesMode = mapModes(cluster.stored)
+    .entries()
+    .some(([port, mode]) => (modes.get(port) ?? mode) !== mode);
+  if (getsRole || changesMode || !promises.canServeAll(cluster.stored)) promises.commands.noteFault();
 }
+
+const mapModes = ({ config }) => new Map(config.services.map(({ listen, mode }) => [listen[0]?.port, mode]));
 
 function listRoles({ config }) {
   return config.directors.flatMap(({ name: self }) =>
@@ -249,10 +255,24 @@ function maintain(fault) {
   };
   // By default, a host that does not come back would make the episode five minutes longer.
   const impatient = { ...job, listArguments: (own) => job.listArguments(own, ['--timeout=45s']) };
-  return perform(fault, job, flaw === undefined ? job : impatient, () => {
+  const first = { ...(flaw === undefined ? job : impatient), onEnd: () => fault.promotes && promoteDrained(fault) };
+  const repair = () => {
     release.flaw = undefined;
     for (const host of cluster.hosts) if (host.release === release) host.repair();
-  });
+  };
+  return perform(fault, job, first, repair);
+}
+
+/** The database knows nothing of drains. */
+function promoteDrained({ cluster, promises, machines }) {
+  const drained = cluster.directors.flatMap((own) => (own.answers ? own.overrides : []));
+  const isDrained = (machine) => drained.some(({ realserver }) => realserver === findName(cluster, machine));
+  const name = machines.find((own) => ['web3', 'api1'].includes(own) && isDrained(own));
+  if (!cluster.settings.hasPools || name === undefined) return;
+  cluster.log(`${name} gets the role`);
+  cluster.primaries.add({ name });
+  promises.commands.noteFault();
+  promises.recordChange();
 }
 
 function toFailover({ own }) {

@@ -1,8 +1,10 @@
 /** Joins a simulated machine to a director, so that its files, units and control socket are those of the real agent. */
+
 import { createControlServer } from '../../src/agent/api/server.ts';
 import { HISTORY_FOLDER } from '../../src/controller/cluster/history/director-records.ts';
-import { AGENT_PATHS, AGENT_UNIT, VRRP_UNIT } from '../../src/controller/host/desired/agent-units.ts';
+import { AGENT_PATHS, AGENT_UNIT, UNCONFINED_UNIT, VRRP_UNIT } from '../../src/controller/host/desired/agent-units.ts';
 import { BIRD_UNIT } from '../../src/controller/host/desired/bird-config.ts';
+import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { memoize } from '../../src/model/memoize.ts';
@@ -40,6 +42,16 @@ export class DirectorHost extends Host {
 
   get isUp() {
     return this.#director.kernel !== undefined && !this.#isGoingDown;
+  }
+
+  override provision(wanted, shared) {
+    super.provision(wanted, shared);
+    this.#startWantedUnits();
+  }
+
+  /** systemd starts them with the agent. */
+  #startWantedUnits() {
+    if (this.files.has(MANAGED_PATHS.unconfinedUnit)) this.active.add(UNCONFINED_UNIT);
   }
 
   stopProgram() {}
@@ -168,6 +180,7 @@ export class DirectorHost extends Host {
     if (verb === 'restart' && director.processes[program]?.state === 'paused') director.kill(program);
     if (verb === 'restart') await director.stop(program);
     cluster.onHostChange(director);
+    this.#startWantedUnits();
     director.start('vrrp');
     await cluster.time.sleep(START_MS);
     director.start(program);

@@ -56,6 +56,8 @@ export class Promises {
   #sinceMs = new Map();
   #nextSinceMs = new Map();
   readonly #claimers = new Map();
+  /** When each director last gave up each VIP while another one kept it. */
+  readonly #concededMs = new Map();
   readonly #strictMs = new Map();
 
   constructor(cluster: Cluster) {
@@ -235,7 +237,7 @@ export class Promises {
     const isChosen = cluster.directors.filter((own) => this.#mayBeInFault(own)).length > 0;
     if (!isChosen && victim !== undefined && takers.length > 0 && takers.every((own) => unable.includes(own)))
       this.break(3, `${takers[0].name} cannot serve ${vip}, but takes it from ${victim.name}`);
-    if (this.#mayMove()) return;
+    if (this.#isRetry(vip, gone, added) || this.#mayMove()) return;
     const names = (list) => list.map(({ name }) => name).join(' and ') || 'no director';
     const move = `${vip} moves from ${names(before)} to ${names(claimers)}`;
     const cause = this.quietMs < this.bounds.settleMs ? this.#lastInnocent : undefined;
@@ -243,6 +245,16 @@ export class Promises {
       cause?.promise ?? 6,
       `${move} ${cause === undefined ? 'long after the last fault' : `after: ${cause.text}`}`,
     );
+  }
+
+  /** A preemption that the MASTER has ignored is repeated after five minutes. */
+  #isRetry(vip, gone, added) {
+    const { time, settings } = this.#cluster;
+    if (added.length === 0) for (const { name } of gone) this.#concededMs.set(`${name} ${vip}`, time.nowMs);
+    const isDue = ({ name }) => Math.abs(time.nowMs - this.#concededMs.get(`${name} ${vip}`) - 305_000) < 10_000;
+    if (!settings.preempts || !added.some(isDue)) return false;
+    this.recordChange();
+    return true;
   }
 
   /** With `on_quorum_loss: withdraw`, a new route takes the clients from another site. */

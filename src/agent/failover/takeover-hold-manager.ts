@@ -62,6 +62,9 @@ export class HoldManager {
 
   /** Holds the instances that this director is about to join. Call this before the VRRP process gets the configuration. */
   prepareJoins(next: StoredConfig | null): void {
+    // lvsctl writes the file itself if it has found the agent stopped, but the agent may have started since.
+    const written = this.#file.read()?.filter((hold) => !this.#holds.some((own) => isSame(own, hold))) ?? [];
+    this.#holds = [...this.#holds, ...written];
     this.#joinHolds.reload();
     this.#joinHolds.addRenamed(findRenamedInstances(this.#stored?.config, next?.config));
     this.#options.onChange();

@@ -88,6 +88,8 @@ export interface Instance {
   readonly announceAtMs: readonly number[];
   /** Set if the next announcement has been postponed to let another MASTER answer (restraints.ts). */
   readonly awaitsAnswer?: true | undefined;
+  /** MASTER only: the peer that has handed the role over, until the next regular advertisement. */
+  readonly predecessor?: Address | undefined;
   readonly announceRefreshAtMs: number | null;
   /**
    * When the VIPs were last announced in response to a second MASTER. `reclaimAtMs` is when the follow-up announcement

@@ -20,6 +20,8 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   // The higher priority wins. On a tie, the higher address wins.
   const own = getAdvertisedPriority(updated);
   const higher = priority > own || (priority === own && isHigherAddress(event.source, setup.source));
+  // Extension: advertisements have no sequence number, and one from before a hand-over can arrive after it.
+  if (higher && event.source === updated.predecessor && updated.handingOver === null) return noEffects(updated);
   // Extension: during a hand-over, any router that advertises is the successor.
   if (higher || updated.handingOver !== null) {
     const masterAdvertMs = setup.version === 3 ? advertIntervalMs : setup.advertIntervalMs;
@@ -135,7 +137,11 @@ export function onMasterTimer(instance: Instance, _event: EventOf<'time'>, nowMs
 function advertiseIfDue(instance: Instance, nowMs: number): Step {
   const { advertAtMs, setup, handingOver } = instance;
   if (advertAtMs === null || nowMs < advertAtMs) return noEffects(instance);
-  const next = { ...instance, advertAtMs: nextOnGrid(advertAtMs, setup.advertIntervalMs, nowMs) };
+  const next = {
+    ...instance,
+    predecessor: undefined,
+    advertAtMs: nextOnGrid(advertAtMs, setup.advertIntervalMs, nowMs),
+  };
   return send(next, nowMs, handingOver === null ? getAdvertisedPriority(instance) : 0); // Priority 0 is repeated, so a lost packet costs only one interval.
 }
 

@@ -15,6 +15,7 @@ const MASTER_TIMERS_OFF = {
   addressRefreshAtMs: null,
   announceAtMs: [],
   awaitsAnswer: undefined,
+  predecessor: undefined,
   announceRefreshAtMs: null,
   reclaimedMs: null,
   reclaimAtMs: null,
@@ -60,8 +61,9 @@ export function send(instance: Instance, nowMs: number, priority = getAdvertised
  */
 export function becomeMaster(instance: Instance, nowMs: number, cause: string): Step {
   const taken = chain(send(choosePriorityForTakeover(instance, nowMs), nowMs), (next) => takeAddresses(next, nowMs));
+  const handedOver = instance.relay?.handsOver && { predecessor: instance.relay.to };
   return {
-    instance: enterState(taken.instance, 'MASTER', nowMs, cause),
+    instance: enterState({ ...taken.instance, ...handedOver }, 'MASTER', nowMs, cause),
     effects: [...taken.effects, createTransitionEffect(instance, 'MASTER', cause)],
   };
 }

@@ -10,7 +10,7 @@ function listMasters(views: readonly DirectorView[]): [instance: string, directo
 }
 
 /**
- * Lists the selected instances that have another MASTER than the failover has given them or left them.
+ * Lists the selected instances that lack the MASTER that the failover has given them or left them.
  * @param moves - the finished moves
  */
 export function findTakenRoles(
@@ -21,11 +21,14 @@ export function findTakenRoles(
 ): string[] {
   const moved = moves.flatMap(({ instances, to }) => instances.map((name) => [name, to] as const));
   const [expected, wanted] = [new Map([...listMasters(before), ...moved]), new Set(selected)];
-  return listMasters(after).flatMap(([name, director]) =>
-    wanted.has(name) && director !== expected.get(name)
-      ? `${director} has taken ${name} over from ${expected.get(name)} during the failover`
-      : [],
-  );
+  const masters = Map.groupBy(listMasters(after), ([name]) => name);
+  return [...expected].flatMap(([name, target]) => {
+    if (!wanted.has(name) || findReadState(after, target) === null) return [];
+    const directors = (masters.get(name) ?? []).map(([, director]) => director);
+    const other = directors.find((director) => director !== target);
+    if (other !== undefined) return `${other} has taken ${name} over from ${target} during the failover`;
+    return directors.length === 0 ? `${target} has lost the MASTER role of ${name} during the failover` : [];
+  });
 }
 
 /** Only the old MASTER stops preempting after a failover. */

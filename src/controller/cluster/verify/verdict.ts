@@ -9,7 +9,7 @@ import { indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import { type DirectorView, findReadState, listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isUnread, listReadStates } from '../../../model/status/director-view.ts';
 import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { showsDeadApplication } from './application-state.ts';
 import { listServedAddresses } from './external-vip-state.ts';
@@ -114,6 +114,8 @@ function isNotStarted(
     checks.flatMap(({ realserver, verdict }) => (verdict === 'down' || verdict === 'no-role' ? [realserver] : [])),
   );
   if (failing.size === 0 || listReadStates(views).some((state) => hasHealthyRealserver(state, name))) return false;
+  // Agents that did not answer before the change look like a first apply, but they remember what has served.
+  if (viewsBefore.every(isUnread) && listReadStates(views).some((state) => remembersServing(state, name))) return false;
   return isNew || !listReadStates([...viewsBefore, ...views]).some((state) => hasEverServed(state, name));
 }
 
@@ -128,17 +130,21 @@ function hasHealthyRealserver(state: AgentState, name: string): boolean {
   return [...byRealserver.values()].some((all) => all.every(({ verdict }) => verdict === 'up'));
 }
 
+function remembersServing(state: AgentState, name: string): boolean {
+  return listServiceChecks(state, name).length > 0 && state.neverServed?.includes(name) === false;
+}
+
 /**
  * Whether the service has ever worked on this director. An agent of release 0.1.0 does not report `neverServed`, so the
  * check results and connection counters are used too. They are also needed just after such an agent is upgraded.
  */
 function hasEverServed(state: AgentState, name: string): boolean {
-  const { policies = [], ipvs, neverServed } = state;
+  const { policies = [], ipvs } = state;
   const own = listServiceChecks(state, name);
   const byRealserver = Map.groupBy(own, ({ realserver }) => realserver);
   const destinations = ipvs.services.flatMap((service) => (service.name === name ? service.destinations : []));
   return (
-    (own.length > 0 && neverServed?.includes(name) === false) ||
+    remembersServing(state, name) ||
     [...byRealserver.values()].some((all) => all.every(({ latencyMs }) => latencyMs !== null)) ||
     policies.some((policy) => policy.name === name && policy.failOpen !== null) ||
     destinations.some(({ connections }) => connections > 0)

@@ -3,6 +3,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listReadStates } from '../../../model/status/director-view.ts';
+import { getConfirmedConfig } from '../../../model/status/trial.ts';
 import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
 import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
@@ -242,10 +243,13 @@ function findUnapplied(
   { local }: MaintainOptions,
 ): string[] {
   const targets = listDrainTargets(hosts);
-  return collectObjections(states, (state) => [
-    ...findOtherNames(config, state, targets),
-    ...(local ? [] : findMissingChecks(config, state, targets)),
-  ]);
+  const misnamed = collectObjections(states, (state) => findOtherNames(config, state, targets));
+  if (local) return misnamed;
+  const newest = Math.max(...states.map((state) => getConfirmedConfig(state).generation));
+  const outdated = states
+    .filter(({ director, config: own }) => own.generation < newest && hosts.some(({ name }) => name === director))
+    .map(({ director }) => `the configuration of ${director} is outdated; run lvsctl apply first`);
+  return [...misnamed, ...outdated, ...collectObjections(states, (state) => findMissingChecks(config, state, targets))];
 }
 
 function translateUnknownNames<Result>(find: () => Result): Result {

@@ -34,12 +34,18 @@ interface CheckRecord {
   readonly trouble: Trouble | null;
 }
 
+interface LostService {
+  readonly name: string;
+  readonly why: string;
+}
+
 interface DirectorRecord {
   readonly lapsesMs: readonly number[];
   readonly faultSinceMs: number | null;
   readonly startedAt: number | undefined;
   /** The trackers that have been up while the director served. They are no longer excused while it does. */
   readonly working: readonly string[];
+  readonly lost: LostService | undefined;
   readonly trouble: Trouble | null;
 }
 
@@ -174,9 +180,10 @@ function recordDirector(
   const serving = isRead(view) ? listServingTrackers(view.state) : [];
   const working = serving.flatMap(({ key, isDown }) => (!isDown || last?.working.includes(key) ? key : []));
   const excused = new Set([...host.excused].filter((key) => !working.includes(key)));
+  const lost = isRead(view) ? findLostService(view.state, listReadStates(views), last?.lost) : last?.lost;
   const fault = isUnread(view)
     ? `it is not responding: ${view.silence}`
-    : (findOwnFault(view.state, { ...host, excused }) ?? findLostService(view.state, listReadStates(views)));
+    : (findOwnFault(view.state, { ...host, excused }) ?? lost?.why ?? null);
   const startedAt = isRead(view) ? view.state.startedAt : last?.startedAt;
   const hasRestarted = startedAt !== (last?.startedAt ?? startedAt);
   // A lost SSH connection is no lapse, because clients do not notice it.
@@ -184,7 +191,7 @@ function recordDirector(
   const lapsesMs = addLapse(last?.lapsesMs, hasLapsed, nowMs);
   const faultSinceMs = fault === null ? null : (last?.faultSinceMs ?? nowMs);
   const isLasting = nowMs - (faultSinceMs ?? nowMs) >= DIRECTOR_GRACE_MS;
-  return { lapsesMs, faultSinceMs, startedAt, working, trouble: describeFault(fault, isLasting, lapsesMs) };
+  return { lapsesMs, faultSinceMs, startedAt, working, lost, trouble: describeFault(fault, isLasting, lapsesMs) };
 }
 
 function describeFault(fault: string | null, isLasting: boolean, lapsesMs: readonly number[]): Trouble | null {
@@ -193,10 +200,14 @@ function describeFault(fault: string | null, isLasting: boolean, lapsesMs: reado
   return fault === null ? null : { why: fault, isFailure: isLasting };
 }
 
-/** Finds a service that lacks its quorum on this director, because of checks that pass on another one. */
-function findLostService(own: AgentState, all: readonly AgentState[]): string | null {
+/**
+ * Finds a service that lacks its quorum on this director, because of checks that pass on another one.
+ * @param before - it stays lost if the other director fails too, for example through the same release
+ */
+function findLostService(own: AgentState, all: readonly AgentState[], before?: LostService): LostService | undefined {
   for (const { name, quorum } of own.policies ?? []) {
     if (quorum.state !== 'down') continue;
+    if (name === before?.name) return before;
     const failing = listOrdinaryChecks(own, name).filter(({ verdict, lastError }) => verdict === 'down' && lastError);
     // One director always notices a change first, so each must have probed again since the other's verdict.
     const contradicts = (peer: AgentState, { realserver, check, since, ranAt }: CheckState): boolean =>
@@ -214,9 +225,10 @@ function findLostService(own: AgentState, all: readonly AgentState[]): string | 
         peer.policies?.some((other) => other.name === name && other.quorum.state === 'up') &&
         failing.some((check) => contradicts(peer, check)),
     );
-    if (witness !== undefined) return `the checks of service ${name} fail here, but pass on ${witness.director}`;
+    if (witness !== undefined)
+      return { name, why: `the checks of service ${name} fail here, but pass on ${witness.director}` };
   }
-  return null;
+  return undefined;
 }
 
 function listOrdinaryChecks(state: AgentState, service: string): readonly CheckState[] {
