@@ -56,6 +56,12 @@ describe('apply', () => {
     ]);
   });
 
+  it('leaves no hold on a full disk', async () => {
+    const newVrid = { type: 'apply', changesVrid: true, count: 1, forS: 18 };
+    const { ends } = await play({}, newVrid, { type: 'disk', director: 2, atS: 16, forS: 20 });
+    expect(ends).toEqual(['apply killed', 'apply 0']);
+  });
+
   it('does not take a service that is down for a new one if the only agent was stopped', async () => {
     const faults = [
       { type: 'stop', director: 1, forS: 60 },
@@ -202,6 +208,23 @@ describe('a topology file that the directors do not run', () => {
     expect([runs[1].exitCode, runs[1].output]).toEqual([3, expect.stringContaining('of lb1 is outdated')]);
   });
 
+  it('does not repeat a drain after its name has gone to the only realserver of another service', async () => {
+    const edits = [{ name: 'reuse a name', seed: 892437442 }];
+    const { runs, failingS } = await play(
+      { hasFastChecks: true, hasPools: true },
+      {
+        type: 'maintain',
+        machines: ['web1', 'web2'],
+        flags: ['--serial=2'],
+        forS: 25,
+        ...cutShort(0, 18, 'loses its network'),
+      },
+      { type: 'apply', edits, atS: 7, forS: 30, count: 1 },
+    );
+    expect([runs[0].exitCode, failingS]).toEqual([3, []]);
+    expect(runs[0].output).toContain('cannot drain web1, web2: service api of the running configuration would lose');
+  });
+
   it('lets no drain take the last realserver of a renamed service', async () => {
     const { runs, failingS } = await play({}, unapplied(rename), { type: 'drainAndWait', machine: 'api1', atS: 5 });
     expect([runs[1].exitCode, failingS]).toEqual([3, []]);
@@ -238,6 +261,17 @@ describe('failover', () => {
     ];
     expect((await play({ directors: 1 }, ...faults)).ends).toEqual(['failover 2', 'failover 0']);
   });
+});
+
+it('lets doctor report an outage that began just before it read the directors', async () => {
+  const outage = { type: 'cut', director: 1, traffic: 'eth2', direction: 'both', forS: 15 };
+  const { ends } = await play({ directors: 1, hasFastChecks: true }, outage, {
+    type: 'inspect',
+    command: 'doctor',
+    atS: 1,
+    forS: 7,
+  });
+  expect(ends[0]).toBe('doctor 2');
 });
 
 it('says that the director is withdrawn if the cluster then fails its verification', async () => {

@@ -282,3 +282,15 @@ it('preempts a MASTER that cannot hear it only once, also while a service fails 
   const changes = await watch({ settings: { preempts: true }, faults }, describeHolders);
   expect(changes.filter(([second]) => second > 50 && second < 110)).toEqual([]);
 });
+
+it('elects one MASTER for a sync group whose members order the BACKUPs differently', async () => {
+  const reorder = ({ vrrp }) => {
+    vrrp.public.prefer = ['lb1', 'lb3', 'lb2'];
+  };
+  const settings = { kind: 'sync-group', directors: 3, edits: [reorder] };
+  const changes = await watch(
+    { settings, faults: [{ type: 'power', director: 1, atS: 0, forS: 60 }] },
+    describeHolders,
+  );
+  expect(changes.map(([, holders]) => holders).filter(Boolean)).toEqual(['lb3']);
+});

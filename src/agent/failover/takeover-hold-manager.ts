@@ -63,7 +63,8 @@ export class HoldManager {
   /** Holds the instances that this director is about to join. Call this before the VRRP process gets the configuration. */
   prepareJoins(next: StoredConfig | null): void {
     // lvsctl writes the file itself if it has found the agent stopped, but the agent may have started since.
-    const written = this.#file.read()?.filter((hold) => !this.#holds.some((own) => isSame(own, hold))) ?? [];
+    const saved = this.#file.writeProblem === null ? this.#file.read() : undefined;
+    const written = saved?.filter((hold) => !this.#holds.some((own) => isSame(own, hold))) ?? [];
     this.#holds = [...this.#holds, ...written];
     this.#joinHolds.reload();
     this.#joinHolds.addRenamed(findRenamedInstances(this.#stored?.config, next?.config));
@@ -170,7 +171,8 @@ export class HoldManager {
   }
 
   #save(holds: readonly HoldRecord[]): void {
-    this.#file.write(holds);
+    // A full disk still allows the removal, so the last hold does not come back after a restart.
+    this.#file.write(holds.length === 0 ? undefined : holds);
     this.#holds = holds;
   }
 }

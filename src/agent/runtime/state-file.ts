@@ -75,8 +75,8 @@ export class StateFile<T> {
     return value;
   }
 
-  /** Writes a value. If that fails, an alarm is raised and the write is repeated until it succeeds. */
-  write(value: T): void {
+  /** Like `writeOrThrow`, but after a failure an alarm is raised and the write is repeated until it succeeds. */
+  write(value: T | undefined): void {
     try {
       this.writeOrThrow(value);
     } catch (error) {
@@ -107,7 +107,7 @@ export class StateFile<T> {
     journal.log('notice', 'agent.state_write_recovered', `${path} is saved on disk again`, { path });
   }
 
-  #retry(value: T): void {
+  #retry(value: T | undefined): void {
     this.write(value);
     if (this.#writeProblem === null) this.#options.onSavedLate?.();
   }

@@ -10,7 +10,7 @@ import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { hasSeveralPorts } from '../../../model/config/listeners.ts';
-import { isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
@@ -21,7 +21,7 @@ import { createAgentClient, createDialer } from '../../transport/agent-client/cl
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { listPathWarnings } from '../plan/path-warnings.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
-import { toDirectorView } from '../read-director.ts';
+import { readDirector, toDirectorView } from '../read-director.ts';
 import type { HostSnapshot } from '../read-hosts.ts';
 import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
@@ -75,7 +75,18 @@ async function verify(
     countsPastTraffic: true,
     ...(service === null ? {} : { services: [service] }),
   });
-  const findings = [...verifyState(config, views), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
+  // A realserver that has failed since the first read would otherwise count only as not verified.
+  const isOutdated = paths.some(({ code }) => code === 'path.realserver_unhealthy');
+  const readAgain = (view: DirectorView): DirectorView | Promise<DirectorView> => {
+    const host = reachable.find(({ target }) => target.wanted.host === view.director);
+    if (!isOutdated || host === undefined || !isRead(view)) return view;
+    return readDirector(host.target, host.connection).catch(({ message }: Error) => ({
+      director: view.director,
+      silence: message,
+    }));
+  };
+  const current = await Promise.all(views.map(readAgain));
+  const findings = [...verifyState(config, current), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
   return findings.filter((finding) => service === null || (finding.service ?? service) === service);
 }
 

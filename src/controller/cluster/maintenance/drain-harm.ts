@@ -1,8 +1,10 @@
 /** Notices that a drain, which was safe when it began, now keeps clients from being served. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
+import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
 import { type DrainTarget, findQuorumGaps } from '../drain/drain-plan.ts';
+import { findUnlistedQuorumLosses } from '../drain/unapplied-topology.ts';
 import { listServiceChecks } from '../verify/service-lookup.ts';
 import { findRoleObjections } from './role-holders.ts';
 
@@ -25,6 +27,10 @@ export function createHarmFinder(
   return (states) => {
     const [gap] = hadQuorum ? findQuorumGaps(config, states, targets, couldServe) : [];
     const quorum = gap && `cannot keep ${names} drained, because other realservers no longer serve: ${gap}`;
-    return findRoleObjections(states, targets)[0] ?? quorum ?? null;
+    const [unlisted] = states.flatMap((state) =>
+      findUnlistedQuorumLosses(selectDirectorConfig(config, state.director), state, targets),
+    );
+    const outdated = unlisted && `cannot drain ${names}: ${unlisted}`;
+    return findRoleObjections(states, targets)[0] ?? outdated ?? quorum ?? null;
   };
 }

@@ -8,7 +8,7 @@ import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../drain/maintenance
 import { formatRemaining } from '../drain/progress.ts';
 import { releaseDrains } from '../drain/undrain.ts';
 import { planDrainRelease, planWorkDrains } from '../drain/work-drains.ts';
-import { FatalHostError } from '../host-failure.ts';
+import { FatalHostError, type HostFailure } from '../host-failure.ts';
 import type { PollClock } from '../poll-clock.ts';
 import type { DirectorWait } from './director-connections.ts';
 import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
@@ -43,6 +43,8 @@ export async function drainForMaintenance(
   const deadline = time.now() + waitMs;
   for (let attempt = 1; ; attempt++) {
     const states = await fetchAllStates(options);
+    // The wait for the directors can be long, so the choice of this batch may be outdated.
+    if (options.isHarmful?.(states)) return { why: 'the drain is no longer safe', hints: [] };
     const { realservers, failures, warnings } = await drain({
       ...options,
       targets,
@@ -56,10 +58,13 @@ export async function drainForMaintenance(
     const [failure] = failures;
     if (failure === undefined && realservers.every(({ outcome }) => outcome !== 'unknown')) return realservers;
     // A director that failed during the drain may still be sending traffic to the realservers.
-    if (attempt === MAX_ATTEMPTS || stopping())
-      return { why: failure?.message ?? 'no director is responding', hints: failure?.hints ?? [] };
+    if (attempt === MAX_ATTEMPTS || stopping()) return describeFailure(failure);
     await time.pause(RETRY_MS);
   }
+}
+
+function describeFailure(failure: HostFailure | undefined): HostProblem {
+  return { why: failure?.message ?? 'no director is responding', hints: failure?.hints ?? [] };
 }
 
 function describeIncompleteDrain(result: RealserverDrainResult, waitMs: number): HostProblem {

@@ -26,7 +26,34 @@ const GROUP_V4 = '224.0.0.18' as Address; // RFC 9568 section 5.1.1.2
 const GROUP_V6 = parseAddress('ff02::12') ?? GROUP_V4; // section 5.1.2.2
 
 export function resolveInstances(context: ResolveContext): InstanceConfig[] {
-  return context.rawTopology.vrrp.map(([name, raw]) => resolveInstance(name, raw, context));
+  const instances = context.rawTopology.vrrp.map(([name, raw]) => resolveInstance(name, raw, context));
+  return instances.map((own) => orderLikeSyncGroup(own, instances, context));
+}
+
+/**
+ * Gives a member of a sync group the first member's order of BACKUPs. Otherwise two directors can each win one member,
+ * and step down for each other without end. Other directors, or another preferred one, are an error in the validation.
+ */
+function orderLikeSyncGroup(
+  own: InstanceConfig,
+  instances: readonly InstanceConfig[],
+  { rawTopology, report }: ResolveContext,
+): InstanceConfig {
+  const [group = '', settings] = rawTopology.sync_groups.find(([, { members }]) => members.includes(own.name)) ?? [];
+  const first = instances.find(({ name }) => name === settings?.members[0]);
+  const order = first?.speakers.map(({ director }) => director) ?? [];
+  const ordered = order.flatMap((name) => own.speakers.find(({ director }) => director === name) ?? []);
+  if (ordered.length !== own.speakers.length || ordered[0] !== own.speakers[0]) return own;
+  if (ordered.every(({ priority }, index) => priority === own.speakers[index]?.priority)) return own;
+  const message = `${own.name} has another order of directors than ${first?.name}, so both use the order ${order.join(', ')}`;
+  report(['sync_groups', group], message, {
+    severity: 'warning',
+    expected: 'the same order in all instances of the sync group, because these instances fail over together',
+  });
+  return {
+    ...own,
+    speakers: own.speakers.map((speaker, index) => ({ ...(ordered[index] ?? speaker), priority: speaker.priority })),
+  };
 }
 
 function resolveInstance(name: string, raw: RawInstance, context: ResolveContext): InstanceConfig {

@@ -122,6 +122,14 @@ sync_groups: { g: [one, two], h: [one, three] }
 #! 7:19: sync_groups.g: the members of the sync group prefer different directors: one has lb1, lb2; two has lb2, lb1 (expected the same preferred director in all instances of the sync group, because these instances fail over together)
 #! 7:34: sync_groups.h: instance one is already in sync group g
 #! 7:34: sync_groups.h: the members of the sync group have different directors: one has lb1, lb2; three has lb1 (expected the same directors in all instances of the sync group, because these instances fail over together)
+--- # a sync group with two orders of BACKUPs
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } }, lb3: { dip: { eth1: 10.0.0.3 } } }
+vrrp:
+  one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2, lb3] }
+  two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb3, lb2] }
+sync_groups: { g: [one, two] }
+#! 6:19: warning: sync_groups.g: two has another order of directors than one, so both use the order lb1, lb2, lb3 (expected the same order in all instances of the sync group, because these instances fail over together)
 --- # warnings
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
