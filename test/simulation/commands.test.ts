@@ -56,6 +56,14 @@ describe('apply', () => {
     ]);
   });
 
+  it('changes the VRID while the director that preempts is BACKUP', async () => {
+    const faults = [
+      { type: 'failover', director: 2 },
+      { type: 'trial', changesVrid: true, atS: 10, forS: 45 },
+    ];
+    expect((await play({ preempts: true }, ...faults)).ends).toEqual(['failover 0', 'apply 0']);
+  });
+
   it('leaves no hold on a full disk', async () => {
     const newVrid = { type: 'apply', changesVrid: true, count: 1, forS: 18 };
     const { ends } = await play({}, newVrid, { type: 'disk', director: 2, atS: 16, forS: 20 });

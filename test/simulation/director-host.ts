@@ -129,7 +129,15 @@ export class DirectorHost extends Host {
   override runProgram(argv, input) {
     if (argv.at(-1) === BIRD_FILE && input !== '') this.files.set(BIRD_FILE, input);
     if (argv.at(-1) === BIRD_FILE) this.active.add(BIRD_UNIT);
+    if (argv[0] === 'sh' && argv[2]?.includes(`systemctl stop ${UNCONFINED_UNIT}`)) this.#runGuarded(argv[2]);
     return super.runProgram(argv, input);
+  }
+
+  /** Runs `A && B` or `grep -Eqs 'PATTERN' FILE || { A && B; }`. */
+  #runGuarded(script) {
+    const [, pattern, path, commands = script] = /^grep -Eqs '(.*)' (\S+) \|\| \{ (.*); \}$/.exec(script) ?? [];
+    if (pattern && new RegExp(pattern).test(this.#director.fs.readFileSync(path, 'utf8'))) return;
+    for (const command of commands.split(' && ')) this.runProgram(command.split(' '), '');
   }
 
   override async read(step, session) {

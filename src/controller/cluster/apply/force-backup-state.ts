@@ -156,9 +156,13 @@ function isMaster(host: HostRun, instance: string): boolean {
  * @param withMaster - the instances that have a MASTER; no advertisements are expected for the other instances
  */
 async function waitForAdverts(run: Run, host: HostRun, withMaster: readonly string[]): Promise<boolean> {
+  const before = new Map(getRunningInstances(host).map(({ name, advertsReceived }) => [name, advertsReceived]));
+  // A BACKUP that will preempt names no MASTER, so only its counter shows that it hears one.
+  const hears = ({ name, master, advertsReceived }: InstanceState): boolean =>
+    master !== null || advertsReceived > (before.get(name) ?? 0);
   const findObstacle = ({ vrrp }: AgentState): string | null => {
     const waiting = vrrp.instances.find(
-      ({ name, state, master }) => withMaster.includes(name) && state === 'BACKUP' && master === null,
+      (own) => withMaster.includes(own.name) && own.state === 'BACKUP' && !hears(own),
     );
     return waiting ? `no advertisements from the MASTER of ${waiting.name} since the update` : null;
   };
