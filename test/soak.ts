@@ -7,12 +7,14 @@ export const STORY = 'story';
 export const SOAK_ONLY = {
   scenarios: [
     'apply-interrupted',
+    'apply-verification',
     'arm64-release',
     'history',
     'host-removal',
     'included-files',
     'inventories-with-ansible',
     'maintain-interrupted',
+    'maintain-results',
     'old-bird',
     'ownership',
     'play-drains',

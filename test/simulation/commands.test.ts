@@ -1,5 +1,5 @@
 /** Plays stories with the real commands and the default timers, and checks more than the promises. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, inject, it } from 'vitest';
 import { MACHINES } from './site.ts';
 import { playStory } from './story.ts';
 
@@ -16,6 +16,9 @@ async function play(settings, ...faults) {
   return { ends, runs, failingS, cluster };
 }
 
+/** `npm test` plays the first variant of a long story, and the soak plays all. */
+const eachVariant = (...variants) => it.each(inject('soak') ? variants : variants.slice(0, 1));
+
 const WEBS = ['web1', 'web2', 'web3'];
 const cutShort = (changes, requests = 0, how = 'is killed') => ({ interruption: { changes, requests, how } });
 const switchOver = (atS) => ({ type: 'switchover', primary: 'web3', isLasting: true, atS });
@@ -30,7 +33,7 @@ it('plays a story with two operators in the same way every time', async () => {
 });
 
 describe('apply', () => {
-  it.each(['vrrp', 'sync-group'])(
+  eachVariant('vrrp', 'sync-group')(
     'leaves no hold after all directors have got new addresses, with %s',
     async (kind) => {
       const failovers = [2, 1].map((director, index) => ({ type: 'failover', director, atS: 30 + 15 * index }));
@@ -129,7 +132,11 @@ it('says to repeat an interrupted rollback, which then continues', async () => {
 });
 
 describe('maintain', () => {
-  it.each(['vrrp', 'sync-group', 'bgp'])('reboots all hosts without a failed client, with %s', async (kind) => {
+  eachVariant(
+    'vrrp',
+    'sync-group',
+    'bgp',
+  )('reboots all hosts without a failed client, with %s', async (kind) => {
     const all = [WEBS, ['directors']].map((machines, index) => ({
       type: 'maintain',
       machines,
@@ -140,14 +147,15 @@ describe('maintain', () => {
     expect([ends, failingS]).toEqual([['maintain 0', 'maintain 0'], []]);
   });
 
-  it.each(['does not start', 'ignores the VIPs', 'fails to install'])(
-    'keeps a release that %s from the clients and from the other hosts',
-    async (flaw) => {
-      const { ends, runs, failingS } = await play({}, { type: 'maintain', machines: WEBS, flaw });
-      expect([ends, failingS]).toEqual([['maintain 3', 'maintain 0'], []]);
-      expect(runs[0].output).toContain('old release: web2, web3');
-    },
-  );
+  eachVariant(
+    'ignores the VIPs',
+    'does not start',
+    'fails to install',
+  )('keeps a release that %s from the clients and from the other hosts', async (flaw) => {
+    const { ends, runs, failingS } = await play({}, { type: 'maintain', machines: WEBS, flaw });
+    expect([ends, failingS]).toEqual([['maintain 3', 'maintain 0'], []]);
+    expect(runs[0].output).toContain('old release: web2, web3');
+  });
 
   it('stops when the first host fails during the work on a later one', async () => {
     const { ends, runs } = await play({}, { type: 'maintain', machines: WEBS, flaw: 'crashes', lifeS: 50 });

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { execa } from 'execa';
 import { expect, inject, it } from 'vitest';
 
-const [EPISODES, TIMEOUT_MS] = inject('soak') ? [1_000, 3_600_000] : [25, 300_000];
+const [EPISODES, TIMEOUT_MS] = inject('soak') ? [1_000, 3_600_000] : [6, 300_000];
 // The soak takes long, so it prints each failure when it finds it, and continues.
 const [FLAGS, STDOUT] = inject('soak') ? [['--all'], ['pipe', 'inherit'] as const] : [[], 'pipe' as const];
 // A process needs several episodes to warm up.
