@@ -44,6 +44,8 @@ function orderLikeSyncGroup(
   const order = first?.speakers.map(({ director }) => director) ?? [];
   const ordered = order.flatMap((name) => own.speakers.find(({ director }) => director === name) ?? []);
   if (ordered.length !== own.speakers.length || ordered[0] !== own.speakers[0]) return own;
+  // Equal priorities give no order, because VRRP then compares the addresses.
+  if (new Set(first?.speakers.map(({ priority }) => priority)).size < order.length) return own;
   if (ordered.every(({ priority }, index) => priority === own.speakers[index]?.priority)) return own;
   const message = `${own.name} has another order of directors than ${first?.name}, so both use the order ${order.join(', ')}`;
   report(['sync_groups', group], message, {

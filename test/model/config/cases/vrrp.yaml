@@ -130,6 +130,13 @@ vrrp:
   two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb3, lb2] }
 sync_groups: { g: [one, two] }
 #! 6:19: warning: sync_groups.g: two has another order of directors than one, so both use the order lb1, lb2, lb3 (expected the same order in all instances of the sync group, because these instances fail over together)
+--- # a sync group whose first member has equal priorities, so it gives no order
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } }, lb3: { dip: { eth1: 10.0.0.3 } } }
+vrrp:
+  one: { vrid: 1, vips: [10.0.0.9], priority: { lb1: 200, lb2: 100, lb3: 100 } }
+  two: { vrid: 2, vips: [10.0.0.8], prefer: [lb1, lb3, lb2] }
+sync_groups: { g: [one, two] }
 --- # warnings
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
