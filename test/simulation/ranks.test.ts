@@ -283,14 +283,24 @@ it('preempts a MASTER that cannot hear it only once, also while a service fails 
   expect(changes.filter(([second]) => second > 50 && second < 110)).toEqual([]);
 });
 
-it('elects one MASTER for a sync group whose members order the BACKUPs differently', async () => {
-  const reorder = ({ vrrp }) => {
-    vrrp.public.prefer = ['lb1', 'lb3', 'lb2'];
+describe('a sync group elects one MASTER', () => {
+  const setPriorities = (instance, lb2, lb3) =>
+    Object.assign(instance, { prefer: undefined, priority: { lb1: 200, lb2, lb3 } });
+  const reorder = ({ vrrp }) => Object.assign(vrrp.public, { prefer: ['lb1', 'lb3', 'lb2'] });
+  const tieOne = ({ vrrp }) => [setPriorities(vrrp.public, 100, 100), setPriorities(vrrp.gateway, 150, 120)];
+  const tieBoth = ({ vrrp, directors: { lb2, lb3 } }) => {
+    for (const instance of Object.values(vrrp)) setPriorities(instance, 100, 100);
+    [lb2.dip.eth1, lb3.dip.eth1] = [lb3.dip.eth1, lb2.dip.eth1];
   };
-  const settings = { kind: 'sync-group', directors: 3, edits: [reorder] };
-  const changes = await watch(
-    { settings, faults: [{ type: 'power', director: 1, atS: 0, forS: 60 }] },
-    describeHolders,
-  );
-  expect(changes.map(([, holders]) => holders).filter(Boolean)).toEqual(['lb3']);
+
+  it.each([
+    ['its members order the BACKUPs differently', reorder, 'lb3'],
+    ['one member has a tie, and its addresses contradict the other member', tieOne, 'lb2'],
+    ['both members have a tie, and their addresses are in opposite orders', tieBoth, 'lb2'],
+  ])('if %s', async (_, edit, winner) => {
+    const settings = { kind: 'sync-group', directors: 3, edits: [edit] };
+    const faults = [{ type: 'power', director: 1, atS: 0, forS: 60 }];
+    const changes = await watch({ settings, faults }, describeHolders);
+    expect(changes.at(-1)).toEqual([within(0, 4), winner]);
+  });
 });

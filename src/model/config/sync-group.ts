@@ -21,6 +21,17 @@ export function findOtherGroupMembers(
   return members.delete(name) ? instances.filter((instance) => members.has(instance.name)) : [];
 }
 
+/** Returns the member whose election decides for the sync group: the first one whose directors all differ in priority. */
+export function findLeadingMember(
+  members: readonly string[],
+  instances: readonly InstanceConfig[],
+): InstanceConfig | undefined {
+  const own = members.flatMap((member) => instances.find(({ name }) => name === member) ?? []);
+  const hasOrder = ({ speakers }: InstanceConfig): boolean =>
+    new Set(speakers.map(({ priority }) => priority)).size === speakers.length;
+  return own.find(hasOrder) ?? own[0];
+}
+
 /** Returns the `notify` sections of the named instances and of their sync groups. */
 export function listNotifySections(
   { instances, syncGroups }: SyncGroupsConfig,

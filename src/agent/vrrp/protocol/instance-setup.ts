@@ -87,6 +87,8 @@ export interface InstanceSetup extends Omit<InstanceConfig, (typeof CONVERTED_FI
   readonly needsTable?: true;
   /** Name of the instance's sync group, or null. */
   readonly syncGroup: string | null;
+  /** Set if another member of the sync group decides between two MASTERs with the same priority. */
+  readonly postponesTies?: true;
 }
 
 /**

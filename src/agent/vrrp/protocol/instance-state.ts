@@ -90,6 +90,8 @@ export interface Instance {
   readonly awaitsAnswer?: true | undefined;
   /** MASTER only: the peer that has handed the role over, until the next regular advertisement. */
   readonly predecessor?: Address | undefined;
+  /** MASTER only: when the instance began to ignore a tie that it loses (`postponesTies`). */
+  readonly tie?: { readonly sinceMs: number } | undefined;
   readonly announceRefreshAtMs: number | null;
   /**
    * When the VIPs were last announced in response to a second MASTER. `reclaimAtMs` is when the follow-up announcement

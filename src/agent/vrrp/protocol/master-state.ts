@@ -9,6 +9,9 @@ import { ANSWER_WAIT_MS, getAdvertisedPriority } from './restraints.ts';
 import { announce, chain, getVipLifetimeSeconds, noEffects, postponeAnnouncement, send } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
+/** An older tie belongs to an earlier contest. */
+const TIE_MEMORY_INTERVALS = 4;
+
 /** Handles an advertisement that arrives in the MASTER state (RFC 9568 section 6.4.3). */
 export function onMasterAdvertisement(instance: Instance, event: EventOf<'advertisement'>, nowMs: number): Step {
   const updated: Instance = { ...instance, advertsReceived: instance.advertsReceived + 1 };
@@ -22,6 +25,8 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   const higher = priority > own || (priority === own && isHigherAddress(event.source, setup.source));
   // Extension: advertisements have no sequence number, and one from before a hand-over can arrive after it.
   if (higher && event.source === updated.predecessor && updated.handingOver === null) return noEffects(updated);
+  const waiting = higher && priority === own ? postponeTie(updated, advertIntervalMs, nowMs) : undefined;
+  if (waiting !== undefined) return noEffects(waiting);
   // Extension: during a hand-over, any router that advertises is the successor.
   if (higher || updated.handingOver !== null) {
     const masterAdvertMs = setup.version === 3 ? advertIntervalMs : setup.advertIntervalMs;
@@ -31,6 +36,19 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   // The sender has a lower priority, so RFC 9568 requires an immediate advertisement. RFC 5798 sends none.
   const answered = setup.answerLowerPriority === false ? noEffects(updated) : advertiseNow(updated, nowMs);
   return chain(answered, (next) => keepRole(next, event, nowMs));
+}
+
+/**
+ * Extension: one member breaks a tie for its whole sync group. The addresses of another member can be in the opposite
+ * order, and both directors would then step down. That member gives way only if the tie outlasts an interval.
+ */
+function postponeTie(instance: Instance, peerIntervalMs: number, nowMs: number): Instance | undefined {
+  const { setup, handingOver, tie } = instance;
+  if (!setup.postponesTies || handingOver !== null) return undefined;
+  const intervalMs = Math.max(setup.advertIntervalMs, peerIntervalMs);
+  if (tie === undefined || nowMs > tie.sinceMs + TIE_MEMORY_INTERVALS * intervalMs)
+    return { ...instance, tie: { sinceMs: nowMs } };
+  return nowMs < tie.sinceMs + intervalMs ? instance : undefined;
 }
 
 function describePriorities(instance: Instance, { advertisement, source }: EventOf<'advertisement'>): string {

@@ -6,7 +6,7 @@
 import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
 import type { DirectorConfig } from '../../../model/config/config.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
-import { applySyncGroupSettings, listNotifySections } from '../../../model/config/sync-group.ts';
+import { applySyncGroupSettings, findLeadingMember, listNotifySections } from '../../../model/config/sync-group.ts';
 import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import { formatProcessTracker } from '../../../model/config/vrrp-tracked-process.ts';
 import { CONVERTED_FIELDS, type InstanceSetup, type Tracker, type VirtualAddress } from './instance-setup.ts';
@@ -63,6 +63,7 @@ function resolveInstanceSetup(
   const peers = [...managed, ...instance.foreignPeers];
   const virtualMac = resolveVirtualMac(instance);
   const addresses = [...instance.vips, ...instance.extraVips].map((vip) => resolveVip(vip, own, speaker.interface));
+  const group = config.syncGroups.find(({ members }) => members.includes(instance.name));
   const plain = Object.entries(instance).filter(([name]) => !CONVERTED_FIELDS.some((field) => field === name));
   return {
     ...(Object.fromEntries(plain) as Omit<InstanceConfig, (typeof CONVERTED_FIELDS)[number]>),
@@ -88,7 +89,8 @@ function resolveInstanceSetup(
       verdicts: instance.startAfter.verdicts && config.services.length > 0,
     },
     ...(config.services.length > 0 ? { needsTable: true } : {}),
-    syncGroup: config.syncGroups.find(({ members }) => members.includes(instance.name))?.name ?? null,
+    syncGroup: group?.name ?? null,
+    ...(group && findLeadingMember(group.members, config.instances)?.name !== instance.name && { postponesTies: true }),
   };
 }
 

@@ -16,6 +16,7 @@ const MASTER_TIMERS_OFF = {
   announceAtMs: [],
   awaitsAnswer: undefined,
   predecessor: undefined,
+  tie: undefined,
   announceRefreshAtMs: null,
   reclaimedMs: null,
   reclaimAtMs: null,

@@ -9,6 +9,7 @@ import type { RawTopology } from '../schema/topology.ts';
 import { instance, virtualMac } from '../schema/vrrp-instance.ts';
 import { track, trackedInterface } from '../schema/vrrp-track.ts';
 import { suggestName } from '../suggest-name.ts';
+import { findLeadingMember } from '../sync-group.ts';
 import { getDefaultVirtualInterfaceName } from '../virtual-mac.ts';
 import type { InstanceConfig, VrrpRouterConfig } from '../vrrp-instance.ts';
 import type { ResolveContext } from './resolve-context.ts';
@@ -31,7 +32,7 @@ export function resolveInstances(context: ResolveContext): InstanceConfig[] {
 }
 
 /**
- * Gives a member of a sync group the first member's order of BACKUPs. Otherwise two directors can each win one member,
+ * Gives a member of a sync group the leading member's order of BACKUPs. Otherwise two directors can each win one member,
  * and step down for each other without end. Other directors, or another preferred one, are an error in the validation.
  */
 function orderLikeSyncGroup(
@@ -40,12 +41,10 @@ function orderLikeSyncGroup(
   { rawTopology, report }: ResolveContext,
 ): InstanceConfig {
   const [group = '', settings] = rawTopology.sync_groups.find(([, { members }]) => members.includes(own.name)) ?? [];
-  const first = instances.find(({ name }) => name === settings?.members[0]);
+  const first = findLeadingMember(settings?.members ?? [], instances);
   const order = first?.speakers.map(({ director }) => director) ?? [];
   const ordered = order.flatMap((name) => own.speakers.find(({ director }) => director === name) ?? []);
   if (ordered.length !== own.speakers.length || ordered[0] !== own.speakers[0]) return own;
-  // Equal priorities give no order, because VRRP then compares the addresses.
-  if (new Set(first?.speakers.map(({ priority }) => priority)).size < order.length) return own;
   if (ordered.every(({ priority }, index) => priority === own.speakers[index]?.priority)) return own;
   const message = `${own.name} has another order of directors than ${first?.name}, so both use the order ${order.join(', ')}`;
   report(['sync_groups', group], message, {
