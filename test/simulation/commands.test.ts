@@ -200,9 +200,24 @@ describe('maintain', () => {
 
 describe('a topology file that the directors do not run', () => {
   const unapplied = (edit) => ({ type: 'trial', edits: [edit], forS: 90, ...cutShort(0, 1) });
+  const swap = ({ realservers: all }) => ([all.web1, all.web2] = [all.web2, all.web1]);
+
+  it('lets no undrain end the drain of another host', async () => {
+    const drains = [
+      { type: 'drain', realserver: 'web1', forS: 22 },
+      { type: 'drainAndWait', machine: 'web2', forS: 10 },
+    ];
+    const { runs } = await play({}, ...drains, { ...unapplied(swap), atS: 5, forS: 20 });
+    expect([runs[2].exitCode, runs[2].output]).toEqual([3, expect.stringContaining('cannot undrain: 10.9.1.22 is')]);
+  });
+
+  it('starts no maintenance of a director that expects its peers at their former addresses', async () => {
+    const renumber = { type: 'renumber', forS: 30, ...cutShort(0, 1) };
+    const { runs } = await play({ kind: 'bgp' }, renumber, { type: 'maintain', machines: ['directors'], atS: 15 });
+    expect([runs[1].exitCode, runs[1].output]).toEqual([3, expect.stringContaining('does not answer at 10.9.0.1')]);
+  });
 
   it('lets no maintenance work on a host that serves under another name', async () => {
-    const swap = ({ realservers: all }) => ([all.web1, all.web2] = [all.web2, all.web1]);
     const { runs, failingS } = await play({}, unapplied(swap), { type: 'maintain', machines: ['web1'], atS: 5 });
     expect([runs[1].exitCode, failingS]).toEqual([3, []]);
     expect(runs[1].output).toContain('10.9.1.21 is called web1 in the running configuration, but web2 in the topology');

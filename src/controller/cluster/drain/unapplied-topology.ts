@@ -1,10 +1,11 @@
-/** Judges a drain where the operator's topology differs from the one that a director runs. Does no I/O. */
+/** Judges a drain or a maintenance where the operator's topology differs from the one that a director runs. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 import type { AgentState, DestinationState } from '../../../model/status/agent-state.ts';
 import { findServingRealservers } from '../../../model/status/drain.ts';
 import { listServiceChecks } from '../verify/service-lookup.ts';
+import { isHeard } from '../verify/state-verification.ts';
 
 interface Target {
   readonly realserver: string;
@@ -12,8 +13,16 @@ interface Target {
   readonly isWhole: boolean;
 }
 
-/** A drain goes by name, so it would miss a host that the director knows under another name. */
-export function findOtherNames({ realservers }: Config, { ipvs }: AgentState, targets: readonly Target[]): string[] {
+/**
+ * A drain goes by name, so it would miss a host that the director knows under another name.
+ * @param matters - gets the names in the running configuration and in the topology
+ */
+export function findOtherNames(
+  { realservers }: Config,
+  { ipvs }: AgentState,
+  targets: readonly Target[],
+  matters: (running: string, name: string) => boolean = () => true,
+): string[] {
   const wanted = new Set(targets.map(({ realserver }) => realserver));
   const byAddress = Map.groupBy(
     realservers.flatMap(({ name, rips }) => rips.map((rip) => ({ name, rip }))),
@@ -24,11 +33,29 @@ export function findOtherNames({ realservers }: Config, { ipvs }: AgentState, ta
       const hosts = byAddress.get(address) ?? [];
       const host = hosts.find((own) => wanted.has(own.name));
       const isOther = name !== null && name !== SORRY_SERVER_NAME && hosts.every((own) => own.name !== name);
-      if (host === undefined || !isOther) return [];
+      if (host === undefined || !isOther || !matters(name, host.name)) return [];
       return `${address} is called ${name} in the running configuration, but ${host.name} in the topology; run lvsctl apply first`;
     }),
   );
   return [...new Set(objections)];
+}
+
+/** An undrain goes by name too, so it would leave the host drained, or return another one to service. */
+export function findMisnamedDrains(config: Config, state: AgentState, targets: readonly Target[]): string[] {
+  const drained = new Set(state.overrides.map(({ realserver }) => realserver));
+  const isWanted = (name: string): boolean => targets.some(({ realserver }) => realserver === name);
+  const matters = (running: string, name: string) => !isWanted(running) && (drained.has(running) || drained.has(name));
+  return findOtherNames(config, state, targets, matters);
+}
+
+/** A director must hear its peers after its maintenance, and cannot while it expects them at their former addresses. */
+export function findMovedPeers({ directors }: Config, { at, exchange }: AgentState): string[] {
+  return (exchange?.peers ?? []).flatMap(({ director, address, heardAt }) => {
+    const hasMoved = directors.find(({ name }) => name === director)?.dips.every((dip) => dip.address !== address);
+    return hasMoved && !isHeard(heardAt, at)
+      ? `${director} does not answer at ${address}, and has another address in the topology; run lvsctl apply first`
+      : [];
+  });
 }
 
 /** A maintenance would wait in vain for the results of checks that the director does not run. */

@@ -64,6 +64,10 @@ function verifyKeyReplacement(director: string, { exchange }: AgentState): Verif
   return [createStateFinding('state.key_not_replaced', { director }, message, ['run lvsctl replace-key'])];
 }
 
+export function isHeard(heardAt: number | null, at: number): boolean {
+  return heardAt !== null && at - heardAt < PEER_TIMEOUT_MS;
+}
+
 /** Reports each peer that should be sending to this director but is not heard. */
 function verifyPeerSync(
   director: string,
@@ -75,7 +79,7 @@ function verifyPeerSync(
     const sender = findReadState(views, peer.director)?.exchange;
     const isSending =
       sender !== undefined && sender.key !== null && sender.peers.some((to) => to.director === director);
-    if (!isSending || (peer.heardAt !== null && at - peer.heardAt < PEER_TIMEOUT_MS)) return [];
+    if (!isSending || isHeard(peer.heardAt, at)) return [];
     const hint =
       sender.key === exchange.key
         ? `allow UDP port ${PEER_SYNC_PORT} between the directors, and check that their clocks agree`

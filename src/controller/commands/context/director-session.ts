@@ -10,9 +10,15 @@ import { toUrgent } from '../../cluster/connect-deadline.ts';
 import type { DirectorAgent } from '../../cluster/director-agent.ts';
 import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
 import { withDirectorPool } from '../../cluster/director-pool.ts';
-import { type DrainTarget, resolveDrainTargets, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
+import {
+  collectObjections,
+  type DrainTarget,
+  resolveDrainTargets,
+  UnknownNamesError,
+} from '../../cluster/drain/drain-plan.ts';
 import { createRealserverOpener, type OpenRealserver } from '../../cluster/drain/realserver-sockets.ts';
 import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
+import { findMisnamedDrains } from '../../cluster/drain/unapplied-topology.ts';
 import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
 import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
@@ -70,7 +76,9 @@ export async function withDirectors<Result>(
   const workOnTargets = (directors: DirectorAgents): Promise<Result> => {
     const former = findFormerRealservers(directors.states, { ...names, names: unknownNames });
     if (former.length < unknownNames.length) requireDrainTargets(config, names);
-    return work({ ...directors, subjects: [...present, ...former] });
+    const subjects = [...present, ...former];
+    if (names.verb === 'undrain') requireRunningNames(config, directors.states, subjects);
+    return work({ ...directors, subjects });
   };
   return await withDirectorAgents(cluster, { verb: names.verb, ctl }, workOnTargets, signal);
 }
@@ -102,6 +110,14 @@ export async function withDirectorAgents<Result>(
       openRealserver: createRealserverOpener(targets, connect, signal),
     });
   });
+}
+
+function requireRunningNames(config: Config, states: readonly AgentState[], targets: readonly DrainTarget[]): void {
+  const misnamed = collectObjections(states, (state) => findMisnamedDrains(config, state, targets));
+  if (misnamed.length === 0) return;
+  throw new Failure(EXIT.policy, `cannot undrain: ${misnamed.join('; ')}`, [
+    'or run on a director, with the name in the running configuration: lvs-agent ctl undrain REALSERVER',
+  ]);
 }
 
 function isUnknownRealserver(config: Config, name: string): boolean {

@@ -30,6 +30,7 @@ Examples:
 Exit codes:
   0  success, or the realserver was not drained
   2  a director failed, or --service was used for a realserver that is drained in all services
+  3  refused: the directors know the realserver under another name
   4  a director is unreachable; the others have applied the undrain
   5  unknown name
   7  host key or authentication refused`;

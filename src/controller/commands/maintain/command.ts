@@ -8,7 +8,7 @@ import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool
 import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
 import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
-import { findMissingChecks, findOtherNames } from '../../cluster/drain/unapplied-topology.ts';
+import { findMissingChecks, findMovedPeers, findOtherNames } from '../../cluster/drain/unapplied-topology.ts';
 import { FatalHostError } from '../../cluster/host-failure.ts';
 import {
   listDrainTargets,
@@ -246,10 +246,13 @@ function findUnapplied(
   const misnamed = collectObjections(states, (state) => findOtherNames(config, state, targets));
   if (local) return misnamed;
   const newest = Math.max(...states.map((state) => getConfirmedConfig(state).generation));
-  const outdated = states
-    .filter(({ director, config: own }) => own.generation < newest && hosts.some(({ name }) => name === director))
+  const selected = states.filter(({ director }) => hosts.some(({ name }) => name === director));
+  const outdated = selected
+    .filter((state) => state.config.generation < newest)
     .map(({ director }) => `the configuration of ${director} is outdated; run lvsctl apply first`);
-  return [...misnamed, ...outdated, ...collectObjections(states, (state) => findMissingChecks(config, state, targets))];
+  const moved = new Set(selected.flatMap((state) => findMovedPeers(config, state)));
+  const unchecked = collectObjections(states, (state) => findMissingChecks(config, state, targets));
+  return [...misnamed, ...outdated, ...moved, ...unchecked];
 }
 
 function translateUnknownNames<Result>(find: () => Result): Result {
