@@ -181,6 +181,13 @@ describe('maintain', () => {
     expect([runs[1].exitCode, runs[1].output]).toEqual([2, expect.stringContaining('lvsctl undrain web1')]);
   });
 
+  it('names the drain of a killed run if a director fails while the next run waits for the lock', async () => {
+    const killed = { type: 'maintain', machines: ['web1'], forS: 26, ...cutShort(2, 1) };
+    const holder = { type: 'failover', director: 2, atS: 11, forS: 60, ...cutShort(1, 0, 'loses its network') };
+    const { runs } = await play({}, killed, holder, { type: 'power', director: 2, atS: 30, forS: 60 });
+    expect([runs[2].exitCode, runs[2].output]).toEqual([2, expect.stringMatching(/the lock.*lvsctl undrain web1/s)]);
+  });
+
   it('returns a finished replica that has become the primary while lvsctl was dead', async () => {
     const killed = { type: 'maintain', machines: ['web3'], forS: 40, ...cutShort(1, 20) };
     const { ends, cluster } = await play({ hasPools: true }, killed, switchOver(30));

@@ -10,6 +10,7 @@ import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts
 import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
 import { findMissingChecks, findMovedPeers, findOtherNames } from '../../cluster/drain/unapplied-topology.ts';
 import { FatalHostError } from '../../cluster/host-failure.ts';
+import { LockHeldError } from '../../cluster/lock.ts';
 import {
   listDrainTargets,
   type MaintainedHost,
@@ -31,7 +32,7 @@ import { createHostsProgress } from '../../tui/host-progress-table.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
-import { lockDirectors, toLockFailure } from '../context/lock-failure.ts';
+import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
@@ -190,14 +191,13 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
   const workOn = async (connections: DirectorPool): Promise<number> => {
     // An unreachable director might still send traffic to a host under maintenance.
     for (const failure of connections.unconnected) throw new FatalHostError(failure);
-    if (!options.check) await lockDirectors(connections, holder, { signal: first, onWait: progress.doing });
-    const states = await fetchAllStates({
-      connections,
-      doing: reporter.doing,
-      stopping,
-      time: SYSTEM_POLL_CLOCK,
-    }).catch(async (error: unknown) => {
-      const views = stopping() ? [] : await connections.views().catch(() => []);
+    const lockAndRead = async (): Promise<AgentState[]> => {
+      if (!options.check) await connections.lock(holder, { signal: first, onWait: progress.doing });
+      return fetchAllStates({ connections, doing: reporter.doing, stopping, time: SYSTEM_POLL_CLOCK });
+    };
+    const states = await lockAndRead().catch(async (error: unknown) => {
+      // The drains may belong to the run that holds the lock.
+      const views = stopping() || error instanceof LockHeldError ? [] : await connections.poll();
       printLeftoverDrains(output, findMaintenanceDrains(listReadStates(views)), []);
       throw toLockFailure(error, first);
     });
