@@ -58,6 +58,13 @@ describe('a fail-back', () => {
       expect(changes.find(([, writers]) => writers !== '')).toEqual([within(0, 12), 'web3']);
     });
 
+    it('uses the standby at once after a drain, although another realserver is down', async () => {
+      const edits = [reset];
+      const faults = [outage(40, 'web2'), { type: 'drain', realserver: 'web1', atS: 20, forS: 5 }];
+      const changes = await play({ kind: 'bgp', edits }, faults);
+      expect(changes.slice(0, 2).map(([, writers]) => writers)).toEqual(['web1', 'web3']);
+    });
+
     it('says that the standby waits', async () => {
       const cluster = await startCluster({ ...settings, hasPools: true });
       const listAlarms = () => cluster.directors[0].supervisor.state().policies.flatMap(formatPolicyAlarms);

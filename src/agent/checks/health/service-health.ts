@@ -207,8 +207,12 @@ function takeTurns(
     interimWeight: sumWeights(members.filter(isInterim), isUp).alive,
   };
   const standbys = updateStandbys(before.standbys, inputs, nowMs);
-  const isInReserve =
-    standbys === null || (defersStandbys && standbys.failBackMs === null && all.some(isFailingNormal));
+  // A drain reaches the peers too, so the standbys that it brings in are no second writer.
+  const followsDrain = all.some(
+    ({ name, weight, isStandby }) => before.servingSince.has(name) && (weight === 0 || isStandby),
+  );
+  const isDeferred = defersStandbys && !followsDrain && all.some(isFailingNormal);
+  const isInReserve = standbys === null || (isDeferred && standbys.failBackMs === null);
   // A realserver that has just been made a standby serves until its replacements have results.
   const isUndecided = standbys === null && evaluateHealthyWeight(inputs.normal, quorum.weight) === 'unknown';
   const isReserve = ({ name, isStandby }: ServiceMember): boolean =>
