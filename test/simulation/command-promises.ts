@@ -2,8 +2,8 @@
 import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
 
-/** The longest wait of a command in a story is that for the connections of a removed realserver. */
-const LONGEST_RUN_MS = 900_000;
+/** With `--max-fail=1` and `--undo`, `maintain` may wait four times for 5 minutes that a host becomes healthy. */
+const LONGEST_RUN_MS = 1_500_000;
 /** These commands say nothing about the service as a whole. */
 const UNVERIFIED = ['drain', 'undrain', 'plan'];
 
