@@ -1,6 +1,7 @@
 /** Checks promises 12 to 15 of docs/failures.md, which the commands make. It judges from the clients and the hosts. */
 import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
+import { OWNER } from './orders.ts';
 
 /** With `--max-fail=1` and `--undo`, `maintain` may wait four times for 5 minutes that a host becomes healthy. */
 const LONGEST_RUN_MS = 1_500_000;
@@ -153,10 +154,11 @@ export class CommandPromises {
     const locked = this.#cluster.hosts.find(isLocked);
     if (locked) return `a lock on ${locked.name}`;
     const isUnreported = (pattern) => exitCode === EXIT.success || !new RegExp(pattern).test(output);
-    // A run that succeeds has returned its own hosts, and may only name others.
+    // A run that succeeds has returned its own hosts. It may only name others, and those that someone else has drained.
     const [drained] = this.#listDrains(lvsctl).filter((name) => {
       const hint = new RegExp(`lvsctl undrain ${name}\\b`);
-      return lvsctl.hosts.some(([own]) => own === name) ? isUnreported(hint) : !hint.test(output);
+      const isTakenOver = this.#listOverrides().some((own) => own.realserver === name && own.owner === OWNER);
+      return lvsctl.hosts.some(([own]) => own === name) && !isTakenOver ? isUnreported(hint) : !hint.test(output);
     });
     if (drained) return `a drain of ${drained}`;
     const claimsAll = ['apply', 'rollback'].includes(argv[0]) && exitCode === EXIT.success && !lvsctl.isDisturbed;
@@ -176,8 +178,11 @@ export class CommandPromises {
   #listDrains(lvsctl) {
     const { command } = lvsctl.job;
     if (command === undefined || !lvsctl.hadLock) return [];
-    const overrides = this.#cluster.directors.flatMap((own) => (own.answers ? own.overrides : []));
-    return overrides.flatMap(({ realserver, reason }) => (reason?.endsWith(command) ? realserver : []));
+    return this.#listOverrides().flatMap(({ realserver, reason }) => (reason?.endsWith(command) ? realserver : []));
+  }
+
+  #listOverrides() {
+    return this.#cluster.directors.flatMap((own) => (own.answers ? own.overrides : []));
   }
 
   #break(promise, { argv }, text) {

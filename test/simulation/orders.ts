@@ -4,7 +4,7 @@ import type { Cluster } from './cluster.ts';
 import { VIP } from './site.ts';
 
 const RETRY_MS = 1_000;
-const OWNER = 'ops';
+export const OWNER = 'ops';
 
 /** For each kind of order: the requests that give and end it, and whether the agent has saved one that must last. */
 const ORDERS = {
