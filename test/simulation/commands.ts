@@ -195,9 +195,12 @@ function rollBack(fault) {
   editFile(fault);
   const { topology, stored } = cluster;
   const isAlone = () => wasApplied && cluster.topology === topology;
+  const earlier = operator.runs.length;
+  // An apply of another file in between is the one that the rollback takes back.
+  const isOvertaken = () => operator.runs.slice(earlier).some((run) => run.job.topology !== undefined);
   const job = {
     listArguments: () => (isAlone() && stored.hash !== hash ? ['rollback', '--yes', '--allow-removals=9'] : undefined),
-    isDone: () => !isAlone() || cluster.directors.every((own) => runs(own, hash)),
+    isDone: () => !isAlone() || isOvertaken() || cluster.directors.every((own) => runs(own, hash)),
   };
   const running = operator.run(toApply()).then(({ exitCode }) => exitCode === 0 && operator.run(job, interruption));
   return async () => {
