@@ -33,13 +33,22 @@ export function selectRollbackEntry(history: ClusterHistory): Selection {
   if (current === undefined) return { problem: 'no director has a readable configuration' };
   const unfinished = findUnfinishedRollback(history);
   if (unfinished !== null) return selectEntry(history, unfinished);
-  const previous = entries.slice(0, entries.indexOf(current)).findLast(({ standbyOnly }) => !standbyOnly);
+  const previous = entries
+    .slice(0, entries.indexOf(current))
+    .findLast((entry) => !entry.standbyOnly && !isRepeatedBy(entry, current));
   const lost = listLostGenerations(history).find(
     (generation) => generation < current.generation && generation > (previous?.generation ?? -1),
   );
   if (lost !== undefined) return { problem: `the entry of generation ${lost} is unreadable` };
   const label = getEntryLabel(current, entries);
   return previous ?? { problem: `the history has no generation before the running generation ${label}` };
+}
+
+/** A topology is applied twice in a row if the one in between has served no client. Restoring it would change nothing. */
+function isRepeatedBy(entry: HistoryEntry, later: HistoryEntry): boolean {
+  const hasSameSysctls =
+    entry.sysctlHash === null || later.sysctlHash === null || entry.sysctlHash === later.sysctlHash;
+  return entry.generation < later.generation && entry.hash === later.hash && hasSameSysctls;
 }
 
 /** Returns the name of the entry that an unfinished rollback was restoring, or null. */

@@ -130,6 +130,11 @@ describe('the default target of a rollback', () => {
     expect(selectTarget(director('lb1', 3, [entry(1), entry(2, { standbyOnly: true }), entry(3)]))).toEqual(entry(1));
   });
 
+  it('is not an earlier generation of the running configuration', () => {
+    const entries = [entry(1), entry(2, { hash: entry(4).hash }), entry(3, { standbyOnly: true }), entry(4)];
+    expect(selectTarget(director('lb1', 4, entries))).toEqual(entry(1));
+  });
+
   it("is the MASTER's configuration after an apply was killed halfway", () => {
     const entries = [entry(1), entry(2)];
     expect(selectTarget(director('lb1', 2, entries), director('lb2', 3, entries))).toEqual(entry(2));
