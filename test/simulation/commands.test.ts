@@ -163,6 +163,12 @@ describe('maintain', () => {
     expect(runs[0].output).toMatch(/web1: failed after it had returned to service[\s\S]*not started on web3/);
   });
 
+  it('names a failed host that it has drained again before it lost its network', async () => {
+    const crashes = { type: 'maintain', machines: ['web1'], flaw: 'crashes', lifeS: 15 };
+    const { runs } = await play({ hasFastChecks: true }, { ...crashes, ...cutShort(5, 5, 'loses its network') });
+    expect(runs[0].output).toContain('web1 may stay drained');
+  });
+
   it('stops when a finished director loses its realservers and withdraws', async () => {
     const crashes = { type: 'maintain', machines: ['directors'], flaw: 'crashes', lifeS: 40 };
     const { ends, runs } = await play({ kind: 'bgp', directors: 3 }, crashes);

@@ -122,7 +122,8 @@ export class HostLifeCycle {
     return why === null ? null : { why, hints: [] };
   }
 
-  async listLeftovers(): Promise<Leftovers> {
+  /** @param failed - the hosts that were drained again after their return, with the time */
+  async listLeftovers(failed: ReadonlyMap<MaintainedHost, number>): Promise<Leftovers> {
     const { config, connections, owner, work } = this.#run;
     const views = await connections
       .views()
@@ -132,7 +133,7 @@ export class HostLifeCycle {
       findMaintenanceDrains(states),
       findMaintenanceWithdrawals(states),
     ];
-    for (const [{ name, drainTarget }, since] of unread.length === 0 ? [] : this.#out) {
+    for (const [{ name, drainTarget }, since] of unread.length === 0 ? [] : [...this.#out, ...failed]) {
       const request = { owner, since, reason: formatMaintenanceReason(work.what) };
       if (drainTarget !== null && !drained.some(({ realserver }) => realserver === name))
         drained.push({ realserver: name, ...request });

@@ -81,7 +81,7 @@ async function summarize(
     undrained: [...watch.undrained].map(([{ name }, why]) => ({ realserver: name, why })),
     stop,
     verification,
-    ...(await cycle.listLeftovers()),
+    ...(await cycle.listLeftovers(watch.drained)),
   };
 }
 

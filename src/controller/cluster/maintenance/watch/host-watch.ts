@@ -6,6 +6,7 @@ import type { Config } from '../../../../model/config/config.ts';
 import type { AgentState } from '../../../../model/status/agent-state.ts';
 import { type DirectorView, isUnread, listReadStates } from '../../../../model/status/director-view.ts';
 import { findActiveDrain } from '../../../../model/status/drain.ts';
+import { getSystem } from '../../../system.ts';
 import { DirectorBroadcast } from '../../director-broadcast.ts';
 import { type DrainBody, type DrainTarget, findQuorumGaps } from '../../drain/drain-plan.ts';
 import { HostError } from '../../host-failure.ts';
@@ -41,6 +42,8 @@ export class HostWatch {
   failures = 0;
   /** The failed realservers that are still in service, with the reason. */
   readonly undrained = new Map<MaintainedHost, string>();
+  /** The failed realservers that the watch has drained, with the time. */
+  readonly drained = new Map<MaintainedHost, number>();
   readonly #options: WatchOptions;
   readonly #history = new HealthHistory();
   readonly #watched = new Map<string, WatchedHost>();
@@ -69,7 +72,8 @@ export class HostWatch {
   /** Ends all interest in a host, because work on it begins. */
   remove(name: string): void {
     this.#watched.delete(name);
-    for (const host of this.undrained.keys()) if (host.name === name) this.undrained.delete(host);
+    for (const hosts of [this.undrained, this.drained])
+      for (const host of hosts.keys()) if (host.name === name) hosts.delete(host);
   }
 
   /** Ends the watch of a host that has failed. The next reading that finds the quorum safe drains it. */
@@ -165,8 +169,8 @@ export class HostWatch {
         const [failure] = broadcast.failures;
         obstacle = failure && `${failure.message}; if the drain has arrived, lvsctl undrain ${host.name} ends it`;
       }
-      if (obstacle === undefined) this.undrained.delete(host);
-      else if (this.undrained.has(host)) this.undrained.set(host, obstacle);
+      if (obstacle === undefined && this.undrained.delete(host)) this.drained.set(host, getSystem().wall());
+      if (obstacle !== undefined && this.undrained.has(host)) this.undrained.set(host, obstacle);
     }
   }
 }
