@@ -3,7 +3,7 @@ import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
 import { OWNER } from './orders.ts';
 
-/** With `--max-fail=1` and `--undo`, `maintain` may wait four times for 5 minutes that a host becomes healthy. */
+/** With `--max-fail=1` and `--undo`, `maintain` may run into four health timeouts of 5 minutes each. */
 const LONGEST_RUN_MS = 1_500_000;
 /** These commands say nothing about the service as a whole. */
 const UNVERIFIED = ['drain', 'undrain', 'plan'];

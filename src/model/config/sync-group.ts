@@ -21,7 +21,7 @@ export function findOtherGroupMembers(
   return members.delete(name) ? instances.filter((instance) => members.has(instance.name)) : [];
 }
 
-/** Returns the member whose election decides for the sync group: the first one whose directors all differ in priority. */
+/** Returns the member whose election decides for the sync group: the first one without equal priorities. */
 export function findLeadingMember(
   members: readonly string[],
   instances: readonly InstanceConfig[],

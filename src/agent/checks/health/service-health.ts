@@ -207,7 +207,8 @@ function takeTurns(
     interimWeight: sumWeights(members.filter(isInterim), isUp).alive,
   };
   const standbys = updateStandbys(before.standbys, inputs, nowMs);
-  // A drain reaches the peers too, so the standbys that it brings in are no second writer.
+  // A drain reaches the peers too, so the standbys that it brings in are no second writer. Standbys that
+  // already serve stay.
   const followsDrain = all.some(
     ({ name, weight, isStandby }) => before.servingSince.has(name) && (weight === 0 || isStandby),
   );

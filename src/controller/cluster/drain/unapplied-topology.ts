@@ -1,4 +1,4 @@
-/** Judges a drain or a maintenance where the operator's topology differs from the one that a director runs. Does no I/O. */
+/** Judges a drain or a maintenance while a director runs another topology than the operator's. Does no I/O. */
 import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
@@ -15,7 +15,7 @@ interface Target {
 
 /**
  * A drain goes by name, so it would miss a host that the director knows under another name.
- * @param matters - gets the names in the running configuration and in the topology
+ * @param matters - says whether to report a host with these names in the running configuration and in the topology
  */
 export function findOtherNames(
   { realservers }: Config,

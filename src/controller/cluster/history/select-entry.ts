@@ -44,7 +44,7 @@ export function selectRollbackEntry(history: ClusterHistory): Selection {
   return previous ?? { problem: `the history has no generation before the running generation ${label}` };
 }
 
-/** A topology is applied twice in a row if the one in between has served no client. Restoring it would change nothing. */
+/** Whether a later generation has the same topology, so that a rollback to this entry would change nothing. */
 function isRepeatedBy(entry: HistoryEntry, later: HistoryEntry): boolean {
   const hasSameSysctls =
     entry.sysctlHash === null || later.sysctlHash === null || entry.sysctlHash === later.sysctlHash;

@@ -32,7 +32,7 @@ export function resolveInstances(context: ResolveContext): InstanceConfig[] {
 }
 
 /**
- * Gives a member of a sync group the leading member's order of BACKUPs. Otherwise two directors can each win one member,
+ * Gives a sync group member the leading member's order of BACKUPs. Otherwise two directors can each win one member,
  * and step down for each other without end. Other directors, or another preferred one, are an error in the validation.
  */
 function orderLikeSyncGroup(
