@@ -1,7 +1,7 @@
 /** Tests how the components and the rules work together, with several whole agents and the default timers. */
 import { expect, it, vi } from 'vitest';
 import { takeSnapshot } from '../../src/agent/decisions/agent-view.ts';
-import { getInstanceGroup, listObstacles } from '../../src/agent/decisions/obstacles.ts';
+import { listInstanceServices, listObstacles } from '../../src/agent/decisions/obstacles.ts';
 import { idleLines } from '../agent/resync/fixtures.ts';
 import { ROUTED_VIP, VIP } from './site.ts';
 import { startCluster } from './story.ts';
@@ -17,7 +17,7 @@ const readState = ({ supervisor }) => supervisor.state();
 
 function readObstacles({ supervisor }) {
   const { view } = supervisor.components;
-  return listObstacles(view, getInstanceGroup(view, 'public')).map(({ kind }) => kind);
+  return listObstacles(view, listInstanceServices(view, 'public')).map(({ kind }) => kind);
 }
 
 async function restart(cluster, director) {

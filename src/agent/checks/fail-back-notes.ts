@@ -4,7 +4,7 @@ import { mapAnnouncedServices } from '../../model/config/bgp.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
-import { getInstanceGroup } from '../decisions/obstacles.ts';
+import { listInstanceServices } from '../decisions/obstacles.ts';
 import { hasAny } from '../decisions/ranks.ts';
 import { isInContact } from '../peer-sync/peer-state.ts';
 import type { ServiceHealth } from './health/service-health.ts';
@@ -27,7 +27,7 @@ export function listServedServices(view: AgentView, announcedVips: readonly stri
   const announced = stored?.config.bgp?.announcements.filter(({ vips }) => hasAny(announcedVips, vips)) ?? [];
   const byAnnouncement = mapAnnouncedServices(announced.length > 0 && stored ? stored.config : { services: [] });
   return new Set([
-    ...masters.flatMap(({ name }) => getInstanceGroup(view, name).services),
+    ...masters.flatMap(({ name }) => listInstanceServices(view, name)),
     ...announced.flatMap(({ name }) => [...(byAnnouncement.get(name) ?? [])]),
   ]);
 }

@@ -5,7 +5,7 @@
 import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
-import type { Peer } from '../peer-sync/peer-state.ts';
+import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
@@ -78,6 +78,14 @@ export interface Doubt {
   readonly isQuiet: boolean;
   /** Whether it has had none since the doubt began. */
   readonly hasLostClients: boolean;
+}
+
+export function listHeardPeers({ peers, nowMs }: AgentView): Peer[] {
+  return peers.all.filter((peer) => isInContact(peer, nowMs));
+}
+
+export function hasSilentPeer(view: AgentView): boolean {
+  return listHeardPeers(view).length < view.peers.all.length;
 }
 
 /** Returns a view that stays at this moment, for one decision. The supervisor's own view reads each part afresh. */

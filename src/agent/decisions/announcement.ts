@@ -5,18 +5,19 @@ import { ALL_FAILING, findLowerStep, type Rank } from '../../model/rank.ts';
 import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { CONTACT_TIMEOUT_MS, isInContact, isSilent, type Peer } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, isSilent, type Peer } from '../peer-sync/peer-state.ts';
 import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
 import type { Standing } from '../wire/standings.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, hasSilentPeer, listHeardPeers } from './agent-view.ts';
 import { findObstacle, listObstacles, listSubjects, listTrackerObstacles } from './obstacles.ts';
 import {
   type Candidate,
   FALLBACKS,
   findShortfall,
   hasAny,
+  isUnwell,
   mustAbstain,
   rankObstacles,
   readRank,
@@ -59,7 +60,6 @@ export interface AnnouncementDecision {
 interface Situation extends RoutingFacts, Candidate {
   readonly view: AgentView;
   readonly shortfall: Shortfall | undefined;
-  readonly hasUnheardPeer: boolean;
   /** Whether neither a router nor a peer can be reached, so that this director misses new connections and drains. */
   readonly isCutOff: boolean;
   readonly presentMs: number;
@@ -71,23 +71,16 @@ export function decideAnnouncement(
   before?: AnnouncementDecision,
 ): AnnouncementDecision {
   const { nowMs, peers } = view;
-  const inContact = peers.all.filter((peer) => isInContact(peer, nowMs));
+  const inContact = listHeardPeers(view);
   const reachesRouter = facts.linkUpMs !== null && (facts.sessions?.some((one) => one.isEstablished) ?? true);
   const isCutOff = peers.all.length > 0 && inContact.length === 0 && !reachesRouter;
   const presentSinceMs = isCutOff ? nowMs : (before?.presentSinceMs ?? nowMs);
   const { vips, directors } = facts.config;
-  const obstacles = [...listObstacles(view, facts), ...listTrackerObstacles(view, facts.trackers)];
+  const obstacles = [...listObstacles(view, facts.services), ...listTrackerObstacles(view, facts.trackers)];
   const candidate = { ...facts, vips, obstacles, rank: rankObstacles(obstacles) };
   const partners = inContact.filter(({ director }) => directors.includes(director));
   const shortfall = findShortfall(view, candidate, partners, before?.shortfall);
-  const situation = {
-    ...candidate,
-    view,
-    shortfall,
-    hasUnheardPeer: inContact.length < peers.all.length,
-    isCutOff,
-    presentMs: nowMs - presentSinceMs,
-  };
+  const situation = { ...candidate, view, shortfall, isCutOff, presentMs: nowMs - presentSinceMs };
   const [objection, wait] = [findWithdrawalReason(situation), findWaitReason(situation)];
   const state = objection ? 'withdrawn' : wait ? 'waiting' : 'announced';
   return { state, reason: objection ?? wait ?? null, ...rateForPeers(situation), shortfall, presentSinceMs };
@@ -153,16 +146,8 @@ function findOwnWaitReason({ view, config, obstacles, linkUpMs, files, presentMs
  * A new route moves flows to this director, so it must first know what the announcing peers know. Their connections are
  * not worth waiting for if they cannot serve them.
  */
-function findPeerWaitReason({
-  view,
-  stored,
-  config,
-  obstacles,
-  rank,
-  presentMs,
-  hasUnheardPeer,
-}: Situation): string | undefined {
-  if (hasUnheardPeer && presentMs < CONTACT_TIMEOUT_MS) return 'another director has not been heard yet';
+function findPeerWaitReason({ view, stored, config, obstacles, rank, presentMs }: Situation): string | undefined {
+  if (hasSilentPeer(view) && presentMs < CONTACT_TIMEOUT_MS) return 'another director has not been heard yet';
   const peers = listAnnouncingPeers(view, config);
   const different = peers.find((peer) => view.peers.withOtherLists.includes(peer));
   const isBroken = (peer: Peer) =>
@@ -184,16 +169,13 @@ function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegra
   const { config, sessions, problem, obstacles, rank, hasLease } = situation;
   const own = toStanding(situation);
   const isExported = sessions === null || config.vips.every((vip) => listExportedVips(sessions).has(vip));
-  const isDegraded =
-    problem !== null ||
-    !isExported ||
-    findObstacle(obstacles, 'table-errors', 'degraded', 'tracker-down') !== undefined;
+  const isDegraded = problem !== null || !isExported || isUnwell(obstacles);
   const hasNoSession = sessions?.every(({ isEstablished }) => !isEstablished) ?? false;
   const isUnready = own.isUnready || problem !== null || (hasLease && !isExported);
   return { isDegraded, rank, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };
 }
 
 /** Lists the peers that are in contact and announce the same VIPs. */
-export function listAnnouncingPeers({ nowMs, peers }: AgentView, { vips }: AnnouncementConfig): Peer[] {
-  return peers.all.filter((peer) => isInContact(peer, nowMs) && hasAny(peer.lastMessage?.announcedVips, vips));
+export function listAnnouncingPeers(view: AgentView, { vips }: AnnouncementConfig): Peer[] {
+  return listHeardPeers(view).filter((peer) => hasAny(peer.lastMessage?.announcedVips, vips));
 }

@@ -2,11 +2,11 @@
 
 import { WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync-settings.ts';
 import type { HoldRecord } from '../failover/takeover-hold-schema.ts';
-import { findMasterPeer, isInContact } from '../peer-sync/peer-state.ts';
+import { findMasterPeer } from '../peer-sync/peer-state.ts';
 import type { Restraints } from '../vrrp/protocol/instance-state.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, listHeardPeers } from './agent-view.ts';
 import { listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles, type Obstacle } from './obstacles.ts';
 import { readStanding } from './ranks.ts';
@@ -37,7 +37,8 @@ export function decideHolds(view: AgentView, requests: HoldRequests): Hold[] {
   const [{ requested, joining, deferrals, rivals, restraints }, obstacles] = [requests, listObstacles(view)];
   const isPreempting = (instance: string | null) => instance !== null && restraints[instance]?.isPreempting === true;
   // A hold that only protects a MASTER has no purpose once that MASTER asks to be replaced, or seems to be cut off.
-  const mayReplace: MayReplace = (instance, vips) => isPreempting(instance) || isMasterLeaving(view, vips);
+  const mayReplace: MayReplace = (instance, vips) =>
+    isPreempting(instance) || listHeardPeers(view).some((peer) => readStanding(peer, vips).isLeaving);
   return [
     ...requested
       .filter(({ instance, whileServed }) => !whileServed || !mayReplace(instance, whileServed))
@@ -49,10 +50,6 @@ export function decideHolds(view: AgentView, requests: HoldRequests): Hold[] {
     // A degraded MASTER is better than none.
     ...deferrals.map(({ instance, reason }) => ({ instance, reason, untilMs: null, endsAlone: true })),
   ];
-}
-
-function isMasterLeaving({ nowMs, peers }: AgentView, vips: readonly string[]): boolean {
-  return peers.all.some((peer) => isInContact(peer, nowMs) && readStanding(peer, vips).isLeaving);
 }
 
 function toVrrpHold({ nowMs, wallMs, peers }: AgentView, hold: HoldRecord): Hold {

@@ -45,7 +45,6 @@ export interface Obstacle {
   readonly kind:
     | keyof typeof DIRECTOR_TESTS
     | keyof typeof SERVICE_TESTS
-    | 'unproven'
     | 'no-sync-daemon'
     | 'tracker-down'
     | 'tracker-unknown';
@@ -55,22 +54,14 @@ export interface Obstacle {
   readonly lagMs?: number;
 }
 
-/** VIPs that move together: those of a VRRP instance or of an announcement. */
-export interface VipGroup {
-  readonly instance?: string;
-  readonly services: readonly string[];
-}
-
-/** Returns no obstacle if the director can serve the VIPs. Without a group, it lists those that all VIPs have. */
-export function listObstacles(view: AgentView, { instance, services }: VipGroup = { services: [] }): Obstacle[] {
-  const { stored, checks, table, vrrp } = view;
+/** Returns no obstacle if the director can serve these services. Without any, it lists those that all VIPs have. */
+export function listObstacles(view: AgentView, services: readonly string[] = []): Obstacle[] {
+  const { stored, checks, table } = view;
   const obstacles: Obstacle[] = [];
   for (const kind of DIRECTOR_KINDS) {
     const found = DIRECTOR_TESTS[kind](view);
     if (found) obstacles.push(found === true ? { kind } : { kind, subject: found });
   }
-  if (instance !== undefined && (vrrp.unproven.has(instance) || vrrp.doubts.get(instance)?.hasLostClients))
-    obstacles.push({ kind: 'unproven' });
   const needsSync = services.length > 0 && stored !== null && isSyncActive(stored.config);
   if (needsSync && !table.hearsSync) obstacles.push({ kind: 'no-sync-daemon' });
   return [...obstacles, ...services.flatMap((service) => listServiceObstacles(checks, service))];
@@ -110,8 +101,8 @@ export function listSubjects(obstacles: readonly Obstacle[], ...kinds: Obstacle[
   return [...new Set(obstacles.flatMap(({ kind, subject }) => (kinds.includes(kind) && subject) || []))];
 }
 
-export function getInstanceGroup({ stored }: AgentView, instance: string): VipGroup {
-  return { instance, services: (stored && mapInstanceServices(stored.config).get(instance)) ?? [] };
+export function listInstanceServices({ stored }: AgentView, instance: string): readonly string[] {
+  return (stored && mapInstanceServices(stored.config).get(instance)) ?? [];
 }
 
 export const mapInstanceServices = memoize(

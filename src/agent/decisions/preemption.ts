@@ -1,9 +1,9 @@
 /** Decides whether a BACKUP claims the role or abstains. Each refusal says what would end it. */
-import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import type { Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint } from '../vrrp/protocol/instance-state.ts';
 import { QUIET_PRIORITY_DIVISOR } from '../vrrp/protocol/restraints.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, hasSilentPeer } from './agent-view.ts';
 import type { LocalGroup } from './local-instances.ts';
 import { findObstacle } from './obstacles.ts';
 import { type Candidate, mustAbstain, readRank, readStanding, type Shortfall, type Verdict } from './ranks.ts';
@@ -95,10 +95,6 @@ function findDelay(view: AgentView, situation: Situation): string | undefined {
   if (masters.some(({ lastMessage }) => lastMessage?.isRecipientUnheard))
     return 'its peer sync messages do not reach the MASTER; it may preempt when they do';
   return undefined;
-}
-
-export function hasSilentPeer({ peers, nowMs }: AgentView): boolean {
-  return !peers.all.every((peer) => isInContact(peer, nowMs));
 }
 
 /** Whether a sync group hears its MASTER on one network but not on that of peer sync. Either director may be cut off. */

@@ -61,6 +61,10 @@ export function isSick(obstacles: readonly Obstacle[]): boolean {
   return findObstacle(obstacles, 'tracker-down') !== undefined;
 }
 
+export function isUnwell(obstacles: readonly Obstacle[]): boolean {
+  return findObstacle(obstacles, 'table-errors', 'degraded', 'tracker-down') !== undefined;
+}
+
 const indexStandings = memoize((all: readonly Standing[]) => new Map(all.map((own) => [own.vip, own])));
 const toSet = memoize((vips: readonly string[]) => new Set(vips));
 

@@ -4,7 +4,7 @@
  */
 import { CONTACT_TIMEOUT_MS, isInContact, listPeerMasters } from '../peer-sync/peer-state.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, listHeardPeers } from './agent-view.ts';
 import { findObstacle, listObstacles } from './obstacles.ts';
 import { readStanding } from './ranks.ts';
 
@@ -37,11 +37,11 @@ export function decideReclaims(view: AgentView, before?: ReclaimDecision): Recla
   const now = { silent, claimed: listPeerMasters(peers.all, nowMs), disturbed, atMs: nowMs };
   if (before === undefined) return { ...now, instances: [], repeating: [] };
 
-  const recovered = masters.filter(({ name }) => before.disturbed.has(name) && !disturbed.has(name));
+  const isOverrideDue = Math.floor(nowMs / OVERRIDE_MS) > Math.floor(before.atMs / OVERRIDE_MS);
   const due = [
-    ...recovered,
+    ...masters.filter(({ name }) => before.disturbed.has(name) && !disturbed.has(name)),
     ...selectAfterRival(view, masters, before, now),
-    ...selectOverriding(view, masters, before),
+    ...masters.filter((master) => isOverrideDue && hasDeafRival(view, master)),
   ];
   const repeating = [...vrrp.unreached].flatMap(([name, ageMs]) =>
     countRepeats(ageMs) > countRepeats(ageMs - (nowMs - before.atMs)) ? name : [],
@@ -76,16 +76,8 @@ function selectAfterRival(
     .filter(({ vips }) => hasReturned || (!hasLostContact && vips.some((vip) => before.claimed.has(vip))));
 }
 
-/** Selects the MASTERs that must override the announcements of a rival that receives nothing. */
-function selectOverriding(
-  { nowMs, peers, vrrp }: AgentView,
-  masters: readonly InstanceReport[],
-  before: ReclaimDecision,
-): InstanceReport[] {
-  if (Math.floor(nowMs / OVERRIDE_MS) <= Math.floor(before.atMs / OVERRIDE_MS)) return [];
-  const deaf = peers.all.filter((peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard);
-  return masters.filter(
-    ({ name, vips }) =>
-      !vrrp.doubts.get(name)?.hasLostClients && deaf.some((peer) => readStanding(peer, vips).isUnproven),
-  );
+/** Whether a MASTER must override the announcements of a rival that receives nothing. */
+function hasDeafRival(view: AgentView, { name, vips }: InstanceReport): boolean {
+  const deaf = listHeardPeers(view).filter((peer) => peer.lastMessage?.isRecipientUnheard);
+  return !view.vrrp.doubts.get(name)?.hasLostClients && deaf.some((peer) => readStanding(peer, vips).isUnproven);
 }

@@ -16,7 +16,7 @@ import { type Address, parseAddress } from '../../model/address.ts';
 import { GRACE_INTERVALS } from '../vrrp/protocol/restraints.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
-import { findObstacle, getInstanceGroup, listObstacles } from './obstacles.ts';
+import { findObstacle, listObstacles } from './obstacles.ts';
 
 export interface GuardDecision {
   /** The VIPs on which no client may be refused. */
@@ -33,7 +33,7 @@ export interface GuardDecision {
 export function decideGuard(view: AgentView, before?: GuardDecision): GuardDecision {
   const { nowMs, wallMs, vrrp } = view;
   const mayBeCutOff = ({ name, state }: InstanceReport) =>
-    state === 'MASTER' && findObstacle(listObstacles(view, getInstanceGroup(view, name)), 'unproven');
+    state === 'MASTER' && (vrrp.unproven.has(name) || vrrp.doubts.get(name)?.hasLostClients);
   const failingSince = findObstacle(listObstacles(view), 'all-checks-fail') ? (before?.failingSince ?? wallMs) : null;
   const isCutOff = failingSince !== null && vrrp.instances.some(mayBeCutOff);
   const cutOffAtMs = isCutOff ? nowMs : (before?.cutOffAtMs ?? Number.NEGATIVE_INFINITY);

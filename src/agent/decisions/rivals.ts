@@ -10,7 +10,7 @@ import { hasConfig, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Standing } from '../wire/standings.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, listHeardPeers } from './agent-view.ts';
 import { type LocalInstance, listLocalInstances } from './local-instances.ts';
 import { hasAny, readStanding } from './ranks.ts';
 
@@ -55,7 +55,7 @@ export function decideRivals(
   before?: RivalDecision,
 ): RivalDecision {
   const reports = new Map(view.vrrp.instances.map((report) => [report.name, report]));
-  const peers = view.peers.all.filter((peer) => isInContact(peer, view.nowMs));
+  const peers = listHeardPeers(view);
   const [rivals, messages] = [new Map<string, Rival>(), [] as ToVrrp[]];
   for (const instance of listLocalInstances(view.stored)) {
     const [{ name, ids }, last] = [instance, before?.rivals.get(instance.name)];
@@ -65,7 +65,7 @@ export function decideRivals(
     const peer = (masters.length > 1 && masters.find(wins)) || masters[0];
     const rival =
       peer && report
-        ? (rate(view, instance, report, peer, getStanding, last) ?? awaitWinner(view, instance, report, masters, last))
+        ? (rate(view, instance, report, peer, wins, last) ?? awaitWinner(view, instance, report, masters, last))
         : keep(view, instance, last);
     if (rival === undefined) continue;
     rivals.set(name, rival);
@@ -99,7 +99,7 @@ function rate(
   instance: LocalInstance,
   report: InstanceReport,
   peer: Peer,
-  getStanding: (instance: LocalInstance) => Standing,
+  wins: (peer: Peer) => boolean,
   before: Rival | undefined,
 ): Rival | undefined {
   const [{ stored, nowMs, vrrp }, claimMs] = [view, peer.lastMessage?.atMs ?? 0];
@@ -114,7 +114,6 @@ function rate(
   const contestMs = isMaster ? (before?.contestMs ?? nowMs) : null;
   const isUnheard = before?.isUnheard || Math.min(silentMs, knownAt - report.since) >= patienceMs + STALE_CLAIM_MS;
   const isDue = contestMs === null || (claimMs - contestMs >= patienceMs && knownAt - report.since >= STALE_CLAIM_MS);
-  const givesWay = isDue && mustGiveWay(view, instance, isMaster, getStanding(instance), peer);
   const hold = {
     instance: instance.name,
     reason: `an advertisement from ${peer.director}, which reports that it is MASTER`,
@@ -125,7 +124,7 @@ function rate(
   const isDeaf = silentMs < patienceMs;
   const hasPreempted = beganByPreemption(report, before);
   const rival = { peer: peer.director, contestMs, isUnheard, isDeaf, hasPreempted, hasSameConfig };
-  return { ...rival, hold: givesWay ? hold : undefined };
+  return { ...rival, hold: isDue && wins(peer) ? hold : undefined };
 }
 
 /** A takeover just after an advertisement is a preemption, unless the MASTER was resigning. */
@@ -177,10 +176,8 @@ function mustGiveWay(view: AgentView, instance: LocalInstance, isMaster: boolean
   const [other, { generation = 0, standings } = {}] = [readStanding(peer, instance.ids), peer.lastMessage ?? undefined];
   const [ownGeneration, self] = [view.peers.toldGeneration, view.stored?.self ?? ''];
   if (!isMaster && instance.sharesNetwork) return !other.isLeaving;
-  const [ownRank, otherRank] = [
-    { ...BEST_RANK, ...own },
-    { ...BEST_RANK, ...other },
-  ];
+  const ownRank = { ...BEST_RANK, ...own };
+  const otherRank = { ...BEST_RANK, ...other };
   const [below, above] = [findLowerStep(ownRank, otherRank), findLowerStep(otherRank, ownRank)];
   // An older release never concedes, and does not announce the VIPs again after this director has.
   if (standings === undefined) return instance.sharesNetwork && own.isUnproven && above === undefined;

@@ -4,17 +4,18 @@
  */
 import type { Address } from '../../model/address.ts';
 import type { Rank } from '../../model/rank.ts';
-import { CONTACT_TIMEOUT_MS, isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint } from '../vrrp/protocol/instance-state.ts';
 import type { Standing } from '../wire/standings.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, hasSilentPeer, listHeardPeers } from './agent-view.ts';
 import { type LocalGroup, listLocalGroups } from './local-instances.ts';
 import { findObstacle, listObstacles, listTrackerObstacles } from './obstacles.ts';
-import { decideAsBackup, hasSilentPeer, isMasterCutOff, type Situation } from './preemption.ts';
+import { decideAsBackup, isMasterCutOff, type Situation } from './preemption.ts';
 import {
   findShortfall,
   hasAny,
   isSick,
+  isUnwell,
   rankObstacles,
   readStanding,
   type Shortfall,
@@ -65,12 +66,12 @@ export function decideRoles(view: AgentView, facts: RoleFacts, before?: RoleDeci
   const expectsResync = nowMs - (advertsSinceMs ?? nowMs) < CONTACT_TIMEOUT_MS && hasSilentPeer(view);
   const awaitsResync = resync.isUnderWay !== undefined && (resync.isUnderWay || expectsResync);
   const byName = new Map(vrrp.instances.map((report) => [report.name, report]));
-  const inContact = view.peers.all.filter((peer) => isInContact(peer, nowMs));
+  const inContact = listHeardPeers(view);
   const roles = listLocalGroups(view.stored).map((group): [string, Role] => {
     const { id, ids: vips, members, services } = group;
     const reports = members.flatMap(({ name }) => byName.get(name) ?? []);
     const obstacles = [
-      ...(services.length === 0 ? [] : listObstacles(view, { services })),
+      ...(services.length === 0 ? [] : listObstacles(view, services)),
       ...reports.flatMap(({ trackers = [] }) => listTrackerObstacles(view, trackers)),
     ];
     const masters = inContact.filter(({ lastMessage }) => hasAny(lastMessage?.masters, members[0]?.ids ?? []));
@@ -110,7 +111,7 @@ function decideRole(view: AgentView, facts: RoleFacts, situation: Situation, pee
     group,
     rank: { ...rank, isBarred: states.includes('FAULT') },
     standing: { ...tellPeers(view, facts, situation, rests), isLeaving },
-    isDegraded: rests || findObstacle(obstacles, 'table-errors', 'degraded', 'tracker-down') !== undefined,
+    isDegraded: rests || isUnwell(obstacles),
     restraint: { ...choosePriority(view, situation), ...restraint },
     shortfall,
     stranded,

@@ -11,8 +11,7 @@ import { findLowerStep, type Rank } from '../../model/rank.ts';
 import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { UndoCause } from '../config/active-config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { isInContact } from '../peer-sync/peer-state.ts';
-import type { AgentView } from './agent-view.ts';
+import { type AgentView, listHeardPeers } from './agent-view.ts';
 
 /** A change can put an instance into FAULT for a moment, for example while it gets another interface. */
 const FAULT_MS = 2_000;
@@ -114,8 +113,8 @@ function findFault({ vrrp, wallMs }: AgentView, peerVips: Set<string>, { working
   return instance && { cause: 'fault', reason: `${instance.name} went to FAULT (${instance.cause})` };
 }
 
-function listPeerVips({ peers, nowMs }: AgentView): Set<string> {
-  const messages = peers.all.flatMap((peer) => (isInContact(peer, nowMs) && peer.lastMessage) || []);
+function listPeerVips(view: AgentView): Set<string> {
+  const messages = listHeardPeers(view).flatMap(({ lastMessage }) => lastMessage ?? []);
   return new Set(messages.flatMap(({ masters, announcedVips = [] }) => [...masters, ...announcedVips]));
 }
 

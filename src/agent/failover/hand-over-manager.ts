@@ -69,8 +69,8 @@ export class HandOverManager {
   /** The relays that wait for `#installing` to end. */
   readonly #requested: RelayRequest[] = [];
   #installing: Promise<void> = Promise.resolve();
-  /** The new state of each instance that still has a relay but is no longer MASTER. */
-  readonly #lostRoles = new Map<string, string>();
+  /** The instances that still have a relay but are no longer MASTER. */
+  readonly #lostRoles: [instance: string, reason: string][] = [];
   #standbyInstances: readonly string[] = [];
   /** Without the rules that mark relayed packets, the kernel would schedule them as new connections. */
   #isMarked: boolean;
@@ -201,10 +201,8 @@ export class HandOverManager {
   }
 
   /** @returns the number of relays that were ended */
-  async endRelays(instances: readonly string[], reason: string): Promise<number> {
-    const ended = this.#relays.filter(({ order }) => instances.includes(order.instance));
-    if (ended.length > 0) await this.#removeRelays(ended, () => reason);
-    return ended.length;
+  endRelays(instances: readonly string[], reason: string): Promise<number> {
+    return this.#removeRelays(new Map(instances.map((instance) => [instance, reason])));
   }
 
   onReport(instances: readonly InstanceReport[]): void {
@@ -215,7 +213,7 @@ export class HandOverManager {
   /** Ends the hand-overs that have finished. */
   onReconciled(): void {
     const instances = this.#instances;
-    this.#endFinishedRelays(instances);
+    this.#endFinishedRelays();
     if (instances === null) return;
     this.#endLameDucks(instances);
     this.#updateSysctls();
@@ -230,16 +228,10 @@ export class HandOverManager {
       this.#relays = this.#relays.map((relay) => (isForInstance(relay) ? { ...relay, wasMaster: true } : relay));
     else if (this.#relays.some((relay) => isForInstance(relay) && relay.wasMaster)) {
       // The transitions of a mass failover arrive together, and need only one reconciliation.
-      if (this.#lostRoles.size === 0) queueMicrotask(() => this.#endRelaysOfLostRoles());
-      this.#lostRoles.set(instance, to);
+      if (this.#lostRoles.length === 0)
+        queueMicrotask(() => void this.#removeRelays(new Map(this.#lostRoles.splice(0))));
+      this.#lostRoles.push([instance, `this director is now ${to}`]);
     }
-  }
-
-  #endRelaysOfLostRoles(): void {
-    const states = new Map(this.#lostRoles);
-    this.#lostRoles.clear();
-    const ended = this.#relays.filter(({ order }) => states.has(order.instance));
-    void this.#removeRelays(ended, ({ order }) => `this director is now ${states.get(order.instance)}`);
   }
 
   get #config(): Config | null {
@@ -256,26 +248,22 @@ export class HandOverManager {
     return this.#relays.map(({ order }) => order);
   }
 
-  #endFinishedRelays(instances: readonly InstanceReport[] | null): void {
+  #endFinishedRelays(): void {
     const config = this.#config;
     if (config === null || this.#relays.length === 0) return;
-    const statuses = new Map(this.#relays.map((relay) => [relay, this.#getRelayStatus(config, relay, instances)]));
-    const reasons = new Map<RelayRequest, string>();
-    this.#relays = [...statuses].map(([before, status]) => {
+    const reasons = new Map<string, string>();
+    this.#relays = this.#relays.map((before) => {
+      const status = this.#getRelayStatus(config, before);
       const relay = updateRelayProgress(before, status);
       const reason = findRelayEndReason(relay, status);
-      if (reason !== null) reasons.set(relay.order, reason);
+      if (reason !== null) reasons.set(relay.order.instance, reason);
       return relay;
     });
-    const ended = this.#relays.filter(({ order }) => reasons.has(order));
-    if (ended.length > 0) void this.#removeRelays(ended, ({ order }) => reasons.get(order) ?? '');
+    void this.#removeRelays(reasons);
   }
 
-  #getRelayStatus(
-    config: Config,
-    { order }: RelayProgress,
-    instances: readonly InstanceReport[] | null,
-  ): RelayObservation {
+  #getRelayStatus(config: Config, { order }: RelayProgress): RelayObservation {
+    const instances = this.#instances;
     const report = instances?.find(({ name }) => name === order.instance);
     const isConfigured = config.instances.some(({ name }) => name === order.instance);
     return {
@@ -288,15 +276,18 @@ export class HandOverManager {
     };
   }
 
-  async #removeRelays(ended: readonly RelayProgress[], getReason: (relay: RelayProgress) => string): Promise<void> {
-    this.#saveRelays(this.#relays.filter((relay) => !ended.includes(relay)));
-    for (const relay of ended) {
-      const { instance, to } = relay.order;
-      const message = `${instance}: stopped relaying connections to ${to}: ${getReason(relay)}`;
+  /** @param reasons - by the name of the instance */
+  async #removeRelays(reasons: ReadonlyMap<string, string>): Promise<number> {
+    const ended = this.#orders.filter(({ instance }) => reasons.has(instance));
+    if (ended.length === 0) return 0;
+    this.#saveRelays(this.#relays.filter(({ order }) => !reasons.has(order.instance)));
+    for (const { instance, to } of ended) {
+      const message = `${instance}: stopped relaying connections to ${to}: ${reasons.get(instance)}`;
       this.#options.journal.log('info', 'vrrp.relay_ended', message, { instance, to });
     }
     this.#updateSysctls();
     await withConnectionExpiry(this.#options.temporarySysctls, () => this.#options.apply('a connection relay ended'));
+    return ended.length;
   }
 
   #endLameDucks(instances: readonly InstanceReport[]): void {
@@ -310,22 +301,17 @@ export class HandOverManager {
       if (config !== null && lameDuck.isFinished(config, view.table.entries)) send({ type: 'end-lame-duck', instance });
   }
 
-  #isIdle(instance: string): boolean {
-    const config = this.#config;
-    return config !== null && countInstanceConnections(config, instance, this.#options.view.table.entries) === 0;
-  }
-
   /** A lame duck that is MASTER of another instance does not sync every packet, because that applies to all traffic. */
   #updateSysctls(instances = this.#instances ?? []): void {
-    const config = this.#config;
-    const hasBusyLameDuck = instances.some(
-      ({ name, lameDuckUntil }) => lameDuckUntil !== undefined && !this.#isIdle(name),
-    );
-    const isMaster = instances.some(({ state }) => state === 'MASTER');
+    const [config, { table }] = [this.#config, this.#options.view];
     const syncsByPackets = config !== null && isSyncActive(config) && !isSyncedByTime(config.sync);
+    const ducks = instances.filter(({ lameDuckUntil }) => lameDuckUntil !== undefined);
+    const isBusy =
+      syncsByPackets && ducks.some(({ name }) => countInstanceConnections(config, name, table.entries) > 0);
+    const isMaster = instances.some(({ state }) => state === 'MASTER');
     this.#options.temporarySysctls.setWanted({
       ...(this.#relays.length > 0 && this.#isMarked ? RELAY_SYSCTLS : {}),
-      ...(hasBusyLameDuck && !isMaster && syncsByPackets ? LAME_DUCK_SYSCTLS : {}),
+      ...(isBusy && !isMaster ? LAME_DUCK_SYSCTLS : {}),
     });
   }
 

@@ -68,7 +68,7 @@ export class KeyRotator {
     if (renames.size > 0) this.#save(withRenamedKeys(this.#states, renames));
     for (const { name } of listLocalInstances(this.#stored))
       this.#changedAtMs.set(name, this.#changedAtMs.get(name) ?? this.#options.clock.now());
-    this.#update((_name, state, instance) => startRotation(state, getHmacSettings(instance)));
+    this.#update((state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 
   /** Signs with the new key once all directors have confirmed it, and later retires the old key. */
@@ -76,11 +76,11 @@ export class KeyRotator {
     const { view } = this.#options;
     // A director that goes back must not have used the new key. Its peers wait too, because it reports the old generation.
     if (view.isOnTrial || view.stored !== this.#stored) return;
-    this.#update((name, state, instance) => {
+    this.#update((state, instance) => {
       if (state === undefined) return startRotation(undefined, getHmacSettings(instance));
       if (!isSendingWantedKey(state))
         return this.#findOutdatedPeers(instance).length === 0 ? switchToWantedKey(state) : state;
-      return state.former.length > 0 && this.#canRetireOldKeys(name, instance) ? finishRotation(state) : state;
+      return state.former.length > 0 && this.#canRetireOldKeys(instance) ? finishRotation(state) : state;
     });
   }
 
@@ -97,12 +97,9 @@ export class KeyRotator {
     });
   }
 
-  #update(next: (name: string, state: KeyRotation | undefined, instance: InstanceConfig) => KeyRotation): void {
+  #update(next: (state: KeyRotation | undefined, instance: InstanceConfig) => KeyRotation): void {
     const before = this.#states;
-    const entries = listLocalInstances(this.#stored).map((instance) => {
-      const state = before[instance.name];
-      return [instance.name, next(instance.name, state, instance)] as const;
-    });
+    const entries = listLocalInstances(this.#stored).map((own) => [own.name, next(before[own.name], own)] as const);
     const changed = entries.filter(([name, state]) => before[name] !== state);
     if (changed.length === 0 && entries.length === Object.keys(before).length) return;
     for (const [name, state] of changed) this.#logChange(name, before[name], state);
@@ -132,7 +129,7 @@ export class KeyRotator {
       log('vrrp.hmac_old_retired', 'advertisements with the old HMAC settings are no longer accepted');
   }
 
-  #canRetireOldKeys(name: string, { foreignPeers }: InstanceConfig): boolean {
+  #canRetireOldKeys({ name, foreignPeers }: InstanceConfig): boolean {
     const { clock, view } = this.#options;
     const delayMs = foreignPeers.length > 0 ? RETIRE_DELAY_FOREIGN_MS : RETIRE_DELAY_MS;
     const formerAt = view.vrrp.instances.find((report) => report.name === name)?.hmac?.formerAt ?? null;

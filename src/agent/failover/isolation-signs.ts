@@ -1,10 +1,10 @@
 /** Collects the signs that a director has contact with its peers and its clients (isolation-tracker.ts). */
 import type { Address } from '../../model/address.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
+import { type AgentView, listHeardPeers } from '../decisions/agent-view.ts';
 import { type LocalGroup, type LocalInstance, listLocalInstances } from '../decisions/local-instances.ts';
 import type { ClientTraffic, PacketSample } from '../kernel/client-traffic.ts';
 import type { HasNeighbours, ResolveMacs } from '../kernel/neighbours.ts';
-import { isInContact, listPeerMasters } from '../peer-sync/peer-state.ts';
+import { listPeerMasters } from '../peer-sync/peer-state.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LinkSigns {
@@ -20,7 +20,7 @@ export type Observation = ReturnType<typeof observe>;
 /** @param unresolved - the addresses of peers that do not answer ARP or NDP */
 export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlySet<Address>) {
   const [{ nowMs, wallMs, vrrp, table }, { all: peers, startedMs }] = [view, view.peers];
-  const heard = peers.filter((peer) => isInContact(peer, nowMs));
+  const heard = listHeardPeers(view);
   const [samples, neighbours] = [new Map<string, PacketSample | null>(), new Map<string, boolean>()];
   const sample = (device: string) => readOnce(samples, device, links.clientTraffic.sample);
   const asked = new Set<Address>();
@@ -28,6 +28,7 @@ export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlyS
   let services: Map<string | number, ServiceEntry[]> | undefined;
   return {
     nowMs,
+    heard,
     reports: new Map(vrrp.instances.map((report) => [report.name, report])),
     peersInContact: heard.length === 0 ? 'none' : heard.length < peers.length ? 'some' : 'all',
     peerMasters: listPeerMasters(peers, nowMs),

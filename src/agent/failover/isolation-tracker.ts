@@ -88,7 +88,7 @@ function track(
     group,
     progress: advance(group, reports, observation, last?.progress),
     watch,
-    doubt: watch && toDoubt(view, group, watch, reports, observation),
+    doubt: watch && toDoubt(group, watch, reports, observation),
     takeovers: members.map((member, index) =>
       watchTakeover(view.wallMs, group, member, observation, last?.takeovers[index]),
     ),

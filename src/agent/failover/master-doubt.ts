@@ -5,7 +5,7 @@
 import type { AgentView, Doubt } from '../decisions/agent-view.ts';
 import type { LocalGroup } from '../decisions/local-instances.ts';
 import { readStanding } from '../decisions/ranks.ts';
-import { CONTACT_TIMEOUT_MS, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { type ClientActivity, trackClients } from './client-activity.ts';
 import type { Observation } from './isolation-signs.ts';
@@ -46,7 +46,7 @@ export function watchMaster(
   // A restart of the agent does not give a MASTER its priority back.
   const resumes = isStarting && reports.some(({ loweredPriority }) => loweredPriority !== undefined);
   const { contactMs, hearsAll } = trackContact(observation, before);
-  const isClaimed = isContested(peers.all, group, observation);
+  const isClaimed = isContested(group, observation);
   if (!isClaimed && (hearsAll || (isStarting && !resumes))) return undefined;
   if (before === undefined && !resumes && mayLoseToKeepalived(peers.all, group)) return undefined;
   const sinceMs = before?.sinceMs ?? (resumes ? nowMs - PEER_TIMEOUT_MS - graceMs : nowMs);
@@ -65,29 +65,24 @@ function mayLoseToKeepalived(peers: readonly Peer[], { serviceIds }: LocalGroup)
   return serviceIds.length === 0 && peers.some(({ lastMessage }) => lastMessage === null);
 }
 
-function isContested(peers: readonly Peer[], group: LocalGroup, observation: Observation): boolean {
-  const { nowMs, peerMasters, listSevered } = observation;
+function isContested(group: LocalGroup, { heard, peerMasters, listSevered }: Observation): boolean {
   if (group.ids.some((id) => peerMasters.has(id)) || listSevered(group).length > 0) return true;
   // A sync group that can send on only one of its networks keeps its BACKUP from taking over.
-  const isDeaf = (peer: Peer) => isInContact(peer, nowMs) && peer.lastMessage?.isRecipientUnheard;
-  return group.members.length > 1 && peers.some(isDeaf);
+  return group.members.length > 1 && heard.some((peer) => peer.lastMessage?.isRecipientUnheard);
 }
 
 export function toDoubt(
-  { peers }: AgentView,
-  group: LocalGroup,
+  { ids, graceMs, preempts }: LocalGroup,
   watch: Watch,
   reports: readonly InstanceReport[],
-  observation: Observation,
+  { nowMs, heard, contactAt }: Observation,
 ): Doubt {
-  const [{ graceMs, preempts }, { nowMs, contactAt }] = [group, observation];
   // With preemption, a BACKUP takes the role from a quiet MASTER. A restart of its supervisor must not cause that, and
   // a blocked UDP port must not cause it again and again.
   const isOnlySyncLost = reports.every(({ lastAdvert }) => (lastAdvert?.at ?? 0) > contactAt + CONTACT_TIMEOUT_MS);
   const mayLower = !preempts || (nowMs - watch.sinceMs >= PEER_TIMEOUT_MS - CONTACT_TIMEOUT_MS && !isOnlySyncLost);
   const hasNoClients = nowMs - watch.renewedMs < graceMs && nowMs <= watch.idleUntilMs;
   // A rival that hears nothing keeps advertising, and must not win during a pause in the traffic.
-  const isIdleRival = (peer: Peer) => isInContact(peer, nowMs) && readStanding(peer, group.ids).isUnproven;
-  const hasWon = watch.clientMs !== null && peers.all.some(isIdleRival);
+  const hasWon = watch.clientMs !== null && heard.some((peer) => readStanding(peer, ids).isUnproven);
   return { isQuiet: mayLower && hasNoClients && !hasWon, hasLostClients: hasNoClients && watch.clientMs === null };
 }

@@ -107,7 +107,7 @@ export class RoleKeeper {
   }
 
   updateRoles(): void {
-    const { view, holdManager, vrrpClient, clientTraffic, onChange } = this.#options;
+    const { view, journal, holdManager, vrrpClient, clientTraffic, onChange } = this.#options;
     const { requested, joining } = holdManager.requests;
     const held = new Set(
       [...requested.filter(({ whileServed }) => !whileServed), ...joining].map(({ instance }) => instance),
@@ -125,9 +125,7 @@ export class RoleKeeper {
       if (action !== 'yield' || !rest.isNew) continue;
       const cause = `automatic failover: ${shortfall?.cause}`;
       vrrpClient.send({ type: 'yield', instance, cause });
-      this.#options.journal.log('warning', 'vrrp.auto_failover_started', `${instance}: starting an ${cause}`, {
-        instance,
-      });
+      journal.log('warning', 'vrrp.auto_failover_started', `${instance}: starting an ${cause}`, { instance });
     }
     const told = [this.degradedVips, formatStandings(this.standings)].join(' ');
     if (told === this.#told) return;

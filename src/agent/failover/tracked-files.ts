@@ -22,9 +22,9 @@ interface WatchedFile {
   state: TrackerState;
   /** Why stat(2) has failed. */
   problem: string | null;
-  watcher: FSWatcher | undefined;
+  watcher?: FSWatcher | undefined;
   /** Identity of the watched folder: device, inode and creation time. */
-  folder: string | undefined;
+  folder?: string | undefined;
   isChecking: boolean;
   /** Set if another check was requested while one was running. */
   isStale: boolean;
@@ -48,15 +48,7 @@ export class TrackedFiles {
     }
     for (const path of paths) {
       if (this.#watched.has(path)) continue;
-      const watched: WatchedFile = {
-        path,
-        state: 'unknown',
-        problem: null,
-        watcher: undefined,
-        folder: undefined,
-        isChecking: false,
-        isStale: false,
-      };
+      const watched: WatchedFile = { path, state: 'unknown', problem: null, isChecking: false, isStale: false };
       this.#watched.set(path, watched);
       void this.#check(watched);
     }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isReady } from '../../../src/agent/decisions/holds.ts';
-import { getInstanceGroup, listObstacles } from '../../../src/agent/decisions/obstacles.ts';
+import { listInstanceServices, listObstacles } from '../../../src/agent/decisions/obstacles.ts';
 import { decideRoles } from '../../../src/agent/decisions/roles.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 import { createView, FREE, NO_QUORUM, POOR, WELL } from '../view-fixture.ts';
@@ -22,10 +22,7 @@ services:
 `);
 
 describe('the services of an instance', () => {
-  const served = stored.config.instances.map(({ name }) => [
-    name,
-    getInstanceGroup(createView({ stored }), name).services,
-  ]);
+  const served = stored.config.instances.map(({ name }) => [name, listInstanceServices(createView({ stored }), name)]);
 
   it('maps each instance to the services on its VIPs', () => {
     expect(Object.fromEntries(served)).toEqual({ public: ['web', 'both'], other: ['both'], idle: [] });
@@ -59,17 +56,13 @@ it.each([
   ['outdated generation 2, removed lb2', { peers: { all: [REMOVER], outdated: { reason: 'generation 2' } } }],
   ['resyncing', { resync: { isUnderWay: true } }],
   ['no-sync-daemon', { table: { hearsSync: false } }],
-  ['unproven', { vrrp: { unproven: new Set(['other']) } }],
-  [
-    '',
-    { vrrp: { unproven: new Set(['public']) }, checks: { getRating: (name) => (name === 'web' ? NO_QUORUM : WELL) } },
-  ],
+  ['', { checks: { getRating: (name) => (name === 'web' ? NO_QUORUM : WELL) } }],
   ['degraded both, fail-open both', { checks: { getRating: () => ({ ...POOR, isFailOpen: true }) } }],
   ['degraded both, no-quorum both, no-realservers both', { checks: { getRating: () => NO_QUORUM } }],
   ['degraded both, unconfirmed both', { checks: { getRating: () => ({ ...POOR, quorum: 'unconfirmed' }) } }],
 ])('finds the obstacles "%s" in %j', (expected, changes) => {
   const view = createView({ stored, ...changes });
-  const obstacles = listObstacles(view, getInstanceGroup(view, 'other'));
+  const obstacles = listObstacles(view, listInstanceServices(view, 'other'));
   expect(obstacles.map((obstacle) => Object.values(obstacle).join(' ')).join(', ')).toBe(expected);
 });
 
