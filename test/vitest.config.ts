@@ -30,6 +30,9 @@ const projects = {
     testTimeout: isSoak ? 600_000 : 120_000,
     // files share a process, because loading the same modules again took most of the time
     isolate: false,
+    // Node imports the files itself, because Vite turns each use of an import into a call, which slows the simulation
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    setupFiles: ['test/setup.ts', 'test/load-tsx.ts'],
     // the tests create many short-lived objects
     execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=64'],
     // by default, vitest leaves one processor free

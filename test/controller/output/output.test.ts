@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import headless from '@xterm/headless';
 import { describe, expect, it } from 'vitest';
 import { Failure } from '../../../src/controller/output/expected-error.ts';
 import { createOutput, type GlobalOptions, type OutputStreams } from '../../../src/controller/output/output.ts';
@@ -149,8 +150,7 @@ describe('progress', () => {
   });
 
   it('keeps finished lines on a terminal and erases the live lines', async () => {
-    const { Terminal } = await import('@xterm/headless');
-    const terminal = new Terminal({ cols: 40, rows: 6, allowProposedApi: true });
+    const terminal = new headless.Terminal({ cols: 40, rows: 6, allowProposedApi: true });
     await new Promise<void>((resolve) => terminal.write(run(streams(true)).replaceAll('\n', '\r\n'), resolve));
     const lines = Array.from({ length: 6 }, (_, row) => terminal.buffer.active.getLine(row)?.translateToString(true));
     expect(lines).toEqual(['changed web1: 3 changes', 'directors', 'failed  web2: disk full', '', '', '']);

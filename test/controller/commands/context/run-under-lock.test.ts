@@ -1,8 +1,10 @@
 /** Tests the cluster lock, and the checks that are repeated once it is held. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { buildClusterSnapshot } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
-import * as cluster from '../../../../src/controller/cluster/read-hosts.ts';
-import * as journal from '../../../../src/controller/cluster/run-history.ts';
+import type { HostSnapshot } from '../../../../src/controller/cluster/read-hosts.ts';
 import { readForService } from '../../../../src/controller/commands/context/load-single-service.ts';
 import { runUnderLock } from '../../../../src/controller/commands/context/run-under-lock.ts';
 import {
@@ -18,9 +20,12 @@ import { agentState } from '../../host/facts/agent-state-fixture.ts';
 import { digest, freshFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
 
 beforeEach(() => {
-  vi.spyOn(cluster, 'rereadHosts').mockImplementation(async (readings) => [...readings]);
-  vi.spyOn(journal, 'openRunHistory').mockReturnValue({ write() {}, close() {} });
-  return () => vi.restoreAllMocks();
+  const folder = mkdtempSync(join(tmpdir(), 'lvsctl-history-'));
+  vi.stubEnv('XDG_STATE_HOME', folder);
+  return () => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  };
 });
 
 const CONFIG = loadExampleTopology('dr');
@@ -57,7 +62,7 @@ it('skips the work if the check under the lock fails', async () => {
 it('--service does not revert changes that another run applied in the meantime', async () => {
   const before = digest(serializeConfigForHash(CONFIG));
   const connection = createFakeConnection('lb1', renderAgentConfigFile(serializeAgentConfig(CONFIG, 'lb1'), before, 7));
-  const running = (hash: string): cluster.HostSnapshot[] => {
+  const running = (hash: string): HostSnapshot[] => {
     const agent = runningAgent({ state: agentState({ config: { ...agentState().config, hash } }) });
     return [
       {
