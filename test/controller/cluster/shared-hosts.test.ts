@@ -6,7 +6,7 @@ import { destroyHosts } from '../../../src/controller/cluster/destroy/destroy.ts
 import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { MANAGED_PATHS } from '../../../src/controller/host/desired/managed-file.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
-import { SimulatedCluster } from './simulated-cluster.ts';
+import { SimulatedCluster, withFakeRelease } from './simulated-cluster.ts';
 
 function topology(cluster, director, vip, { mode = 'dr', host = 'web1', settings = '' } = {}) {
   const loaded = loadTopology(
@@ -82,8 +82,8 @@ describe('two clusters on one realserver', () => {
   it('lose no record if both have read the host before either changes it', async () => {
     const cluster = new SimulatedCluster();
     const [shop, intranet] = [await startRun(cluster, SHOP), await startRun(cluster, INTRANET)];
-    expect(await applyHosts(shop, cluster.verifier(SHOP, shop.hosts))).toBe('done');
-    expect(await applyHosts(intranet, cluster.verifier(INTRANET, intranet.hosts))).toBe('done');
+    expect(await withFakeRelease(() => applyHosts(shop, cluster.verifier(SHOP, shop.hosts)))).toBe('done');
+    expect(await withFakeRelease(() => applyHosts(intranet, cluster.verifier(INTRANET, intranet.hosts)))).toBe('done');
     await destroy(cluster, INTRANET);
     expect([...cluster.host('web1').addresses]).toEqual([SHOP_VIP]);
     expect(await cluster.pendingChanges(SHOP)).toEqual([]);

@@ -23,6 +23,10 @@ export const fakeReleaseBuilder: ReleaseBuilder = {
   pack: async () => ({ path: '/dev/null', size: 0 }),
 };
 
+export function withFakeRelease<Result>(work: () => Result): Result {
+  return withSystem({ releaseBuilder: fakeReleaseBuilder }, work);
+}
+
 /** Checks the invariant that a realserver never answers ARP for a VIP on lo or tunl0. */
 function assertNoArpForVips(host: SimulatedHost): void {
   if (host.answersArpForVips) throw new Error(`${host.name} answers ARP for ${[...host.addresses].join(', ')}`);
@@ -114,7 +118,7 @@ export class SimulatedCluster {
     const { hosts, shared } = await this.runs(config, absent);
     const run: Run = { hosts, absent, shared, emit, stopping };
     const verifier = this.verifier(config, hosts, options.force);
-    const ended = await withSystem({ releaseBuilder: fakeReleaseBuilder }, () => applyHosts(run, verifier));
+    const ended = await withFakeRelease(() => applyHosts(run, verifier));
     return { ended, hosts, verification: verifier.result };
   }
 

@@ -9,7 +9,7 @@ import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import type { Task } from '../../../src/controller/playbook/definition/playbook.ts';
 import { DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
-import { SimulatedCluster } from '../cluster/simulated-cluster.ts';
+import { SimulatedCluster, withFakeRelease } from '../cluster/simulated-cluster.ts';
 import { loadExampleTopology } from '../host/desired/example-topologies.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../playbooks');
@@ -66,14 +66,9 @@ describe('playbooks/', () => {
       for (const part of getSitePhases()) {
         const run = await inParts.runs(config);
         const quiet = { ...run, absent: [], emit: () => {}, stopping: () => false };
-        expect(
-          await applyPhase(
-            quiet,
-            inParts.verifier(config, run.hosts),
-            part,
-            run.hosts.map(({ target }) => target.wanted.host),
-          ),
-        ).toBe('done');
+        const names = run.hosts.map(({ target }) => target.wanted.host);
+        const verifier = inParts.verifier(config, run.hosts);
+        expect(await withFakeRelease(() => applyPhase(quiet, verifier, part, names))).toBe('done');
       }
       expect(await inParts.pendingChanges(config)).toEqual([]);
       for (const host of ['web1', 'web2']) {

@@ -14,11 +14,10 @@ import {
 } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
 import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../../../src/controller/host/desired/keepalived-peer-config.ts';
-import { withSystem } from '../../../../src/controller/system.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
-import { fakeReleaseBuilder, SimulatedCluster } from '../simulated-cluster.ts';
+import { SimulatedCluster, withFakeRelease } from '../simulated-cluster.ts';
 
 const VIP = '10.77.1.100/32 dev eth1';
 const NAMES = ['lb1', 'lb2'] as const;
@@ -98,7 +97,7 @@ export class MigrationPair {
     };
     const others = hosts.filter((candidate) => candidate !== host);
     const { config, allowsFault } = this;
-    const ended = await withSystem({ releaseBuilder: fakeReleaseBuilder }, () =>
+    const ended = await withFakeRelease(() =>
       migrate({ config, keepalived, migration, run, host, others, allowsFault, waitMs: 0 }),
     );
     return left <= 0 ? 'cut' : ended;
