@@ -46,6 +46,8 @@ const TEXT_FILE = 'controller/read-text-file.ts';
 const WIRE = 'agent/wire';
 const KERNEL = 'agent/kernel';
 const HEALTH = 'agent/checks/health';
+const TABLE = 'agent/table';
+const OVERRIDE_RULES = ['agent/overrides/weight-override.ts', 'agent/overrides/weight-override-set.ts'];
 const DECISIONS = 'agent/decisions';
 const PEER_STATE = 'agent/peer-sync/peer-state.ts';
 const AGENT_CORE = [
@@ -55,7 +57,8 @@ const AGENT_CORE = [
   KERNEL,
   HEALTH,
   'agent/checks/probes',
-  'agent/ipvs/table',
+  TABLE,
+  ...OVERRIDE_RULES,
   'agent/vrrp/protocol',
 ];
 const WHOLE_AGENT = [CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
@@ -65,9 +68,10 @@ const FACTS = 'controller/host/facts';
 const OPERATIONS = 'controller/host/operations';
 const SHELL = 'controller/transport/shell';
 const SSH = 'controller/transport/ssh';
-const AGENT_CLIENT = 'controller/transport/agent-client';
+const AGENT_CLIENT = 'controller/reach/agent-client';
 const INVENTORY = 'controller/inventory';
-const CLUSTER = 'controller/cluster';
+/** The folders that work on several hosts. `ORDER` says which of them may import which. */
+const CLUSTER = ['release', 'reach', 'judge', 'steps', 'jobs'].map((name) => `controller/${name}`);
 const PLAYBOOK = 'controller/playbook';
 const OUTPUT = 'controller/output';
 const BELOW_CLUSTER = [
@@ -84,6 +88,27 @@ const BELOW_CLUSTER = [
   AGENT_CLIENT,
   INVENTORY,
 ];
+
+const COMMAND_IMPORTS = [...BELOW_CLUSTER, SSH, ...CLUSTER, PLAYBOOK, OUTPUT, 'controller/convert'];
+
+/**
+ * The folders of each program, lowest first, as docs/architecture.md shows them. A folder imports only from those
+ * before it, types included. The folders that `*` stands for do not import each other.
+ */
+const ORDER = {
+  controller:
+    `cache-folder.ts read-text-file.ts transport host inventory convert release system.ts state-folder.ts output
+    reach
+    judge/verify judge/history judge/plan judge/diagnose
+    steps/run steps/drain steps/failover steps/take-out steps/update-directors steps/clean-host
+    jobs/*
+    playbook load tui commands`.split(/\s+/),
+  agent: `wire kernel runtime vrrp/protocol vrrp/files vrrp/process
+    config overrides table blocks peer-sync host checks resync ipvs
+    decisions
+    notify failover bgp
+    supervisor api main.ts`.split(/\s+/),
+};
 
 /** Paths are relative to src. A file belongs to the layer with the longest matching path. */
 const LAYERS: Readonly<Record<string, Layer>> = {
@@ -114,20 +139,23 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   agent: { imports: [CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
   [WIRE]: { imports: [], packages: ['netlink', 'dns-packet'] },
   [KERNEL]: { imports: [WIRE], io: true },
-  [DECISIONS]: { imports: [CONFIG, STATUS, WIRE, HEALTH, PEER_STATE, 'agent/vrrp/protocol', 'agent(types)'] },
+  [DECISIONS]: {
+    imports: [CONFIG, STATUS, WIRE, HEALTH, PEER_STATE, `${TABLE}(types)`, 'agent/vrrp/protocol', 'agent(types)'],
+  },
   [PEER_STATE]: { imports: [CONFIG, STATUS, WIRE] },
   [HEALTH]: { imports: [CONFIG] },
   'agent/checks/probes': { imports: [CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
-  'agent/ipvs/table': { imports: [CONFIG, WIRE] },
+  [TABLE]: { imports: [CONFIG, WIRE, ...OVERRIDE_RULES, `${KERNEL}(types)`] },
+  ...Object.fromEntries(OVERRIDE_RULES.map((file) => [file, { imports: [CONFIG, ...OVERRIDE_RULES] }])),
   'agent/vrrp/protocol': { imports: [CONFIG, WIRE, `${STATUS}(types)`] },
   'agent/vrrp/process': {
-    imports: [CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/config/'],
+    imports: [CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/vrrp/files/'],
     io: true,
     packages: ['zod/mini'],
   },
 
   [CACHE_FOLDER]: { imports: [], io: true },
-  [SYSTEM]: { imports: [`${SSH}(types)`, `${CLUSTER}(types)`], io: true },
+  [SYSTEM]: { imports: [`${SSH}(types)`, 'controller/release(types)'], io: true },
   [STATE_FOLDER]: { imports: [SYSTEM], io: true },
   [TEXT_FILE]: { imports: [CONFIG], io: true },
   [DESIRED]: { imports: [CONFIG] },
@@ -138,16 +166,22 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [AGENT_CLIENT]: { imports: [STATUS, SHELL, SYSTEM], io: true },
   'controller/convert': { imports: [CONFIG, `${FACTS}(types)`], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
-  [CLUSTER]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`], io: true, packages: ['execa', 'yaml', 'zod'] },
-  [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, CLUSTER], io: true, packages: ['yaml', 'zod'] },
+  ...Object.fromEntries(
+    CLUSTER.map((name) => [
+      name,
+      { imports: [...BELOW_CLUSTER, `${SSH}(types)`, ...CLUSTER], io: true, packages: ['execa', 'yaml', 'zod'] },
+    ]),
+  ),
+  [PLAYBOOK]: { imports: [...BELOW_CLUSTER, `${SSH}(types)`, ...CLUSTER], io: true, packages: ['yaml', 'zod'] },
   [OUTPUT]: { imports: [STATUS, STATE_FOLDER, SYSTEM], io: true },
+  'controller/load': { imports: COMMAND_IMPORTS, io: true, packages: ['commander'] },
   'controller/commands': {
-    imports: [...BELOW_CLUSTER, SSH, CLUSTER, PLAYBOOK, OUTPUT, 'controller/convert', 'controller/tui', 'vm-lab'],
+    imports: [...COMMAND_IMPORTS, 'controller/load', 'controller/tui', 'vm-lab'],
     io: true,
     packages: ['commander', 'diff'],
   },
   'controller/tui': {
-    imports: [STATUS, OUTPUT, `${CLUSTER}(types)`],
+    imports: [STATUS, OUTPUT],
     io: true,
     packages: ['ink', 'react', 'string-width'],
   },
@@ -212,6 +246,18 @@ function findViolation(edge: Import): string | undefined {
   return isAllowed(edge, name, layer) ? undefined : `${edge.from} may not import ${edge.to}`;
 }
 
+function findPlace(path: string) {
+  const [, program, first, second] = path.split('/');
+  const order = ORDER[program];
+  const folder = order?.includes(first) ? first : `${first}/${second}`;
+  return order && { program, folder, index: Math.max(order.indexOf(folder), order.indexOf(`${first}/*`)) };
+}
+
+function runsBackwards({ from, to }: Pick<Import, 'from' | 'to'>): boolean {
+  const [own, other] = [findPlace(from), findPlace(to)];
+  return own !== undefined && own.program === other?.program && own.folder !== other.folder && own.index <= other.index;
+}
+
 const files = globSync('src/**/*.{ts,tsx}', { cwd: ROOT }).sort();
 const edges = files.flatMap(readImports);
 
@@ -252,6 +298,29 @@ describe('architecture', () => {
     expect(edges.map(findViolation).filter((violation) => violation !== undefined)).toEqual([]);
   });
 
+  it('gives every folder of a program a place in its order, and imports only from earlier ones', () => {
+    expect(files.filter((file) => findPlace(file)?.index === -1)).toEqual([]);
+    expect(edges.filter(runsBackwards)).toEqual([]);
+  });
+
+  it.each([
+    ['controller/judge/verify/verdict.ts', 'controller/steps/failover/failover.ts'],
+    ['controller/steps/drain/drain.ts', 'controller/steps/failover/failover.ts'],
+    ['controller/jobs/migrate/migrate.ts', 'controller/jobs/apply/apply.ts'],
+    ['controller/jobs/apply/apply.ts', 'controller/jobs/migrate/migrate.ts'],
+    ['agent/checks/health-checks.ts', 'agent/decisions/agent-view.ts'],
+  ])('finds that an import by %s of %s runs backwards', (from, to) => {
+    expect(runsBackwards({ from: `src/${from}`, to: `src/${to}` })).toBe(true);
+  });
+
+  it('names each job like its command', () => {
+    const jobs = globSync('*', { cwd: resolve(ROOT, 'src/controller/jobs') });
+    const commands = globSync('*', { cwd: resolve(ROOT, 'src/controller/commands') }).map((name) =>
+      basename(name, '.ts'),
+    );
+    expect(commands).toEqual(expect.arrayContaining(jobs));
+  });
+
   it('keeps the controller and the agent apart, and the model independent of both', () => {
     const program = (path: string) => /^src\/(controller|agent|model)\//.exec(path)?.[1];
     const crossing = edges.filter(
@@ -268,7 +337,7 @@ describe('architecture', () => {
     ['src/agent/decisions/holds.ts', 'src/agent/failover/vrrp-client.ts', false],
     ['src/agent/api/routes.ts', 'zod', false],
     ['src/agent/checks/probes/tcp.ts', 'src/agent/kernel/ipvs.ts', false],
-    ['src/controller/cluster/read-hosts.ts', 'src/controller/playbook/local-files.ts', true],
+    ['src/controller/reach/read-hosts.ts', 'src/controller/playbook/local-files.ts', true],
   ])('rejects an import by %s of %s', (from, to, isType) => {
     expect(findViolation({ from, to, isType })).toBe(`${from} may not import ${to}`);
   });
@@ -281,7 +350,7 @@ describe('architecture', () => {
   });
 
   it('passes every clock, socket, file and random number to the supervisor', () => {
-    const loaded = listLoaded(['src/agent/supervisor.ts', 'src/agent/api/routes.ts']);
+    const loaded = listLoaded(['src/agent/supervisor/supervisor.ts', 'src/agent/api/routes.ts']);
     expect(loaded.filter((name) => name.startsWith('node:')).sort()).toEqual(['node:crypto', 'node:path', 'node:util']);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
     expect(findInCode(['src/agent/main.ts'], HOST_ACCESS)).toContain('src/agent/main.ts: Math.random');

@@ -24,8 +24,8 @@ import { EventFile } from './runtime/event-file.ts';
 import { Journal } from './runtime/journal.ts';
 import { readRunningRelease } from './runtime/running-release.ts';
 import { createProgramRunner, createScriptRunner } from './runtime/script-runner.ts';
-import { Supervisor } from './supervisor.ts';
-import type { SupervisorKernel } from './supervisor-system.ts';
+import { Supervisor } from './supervisor/supervisor.ts';
+import type { SupervisorKernel } from './supervisor/system.ts';
 
 export interface AgentPaths {
   /** Path of config.json. The other state files are in the same folder. */

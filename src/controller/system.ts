@@ -1,7 +1,7 @@
 /** What a command uses of the operator's machine. The simulation gives each command a machine of its own. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Address } from '../model/address.ts';
-import type { ReleaseBuilder } from './cluster/release/build-agent-release.ts';
+import type { ReleaseBuilder } from './release/build-agent-release.ts';
 import type { Connect } from './transport/ssh/connection.ts';
 
 /** The subset of the process.stdout and process.stderr interface that lvsctl uses. */

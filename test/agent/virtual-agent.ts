@@ -12,7 +12,7 @@ import { toHttpError } from '../../src/agent/api/server.ts';
 import { createProbeFactory } from '../../src/agent/checks/probes/probe-factory.ts';
 import { systemClock as clock } from '../../src/agent/kernel/clock.ts';
 import { Journal } from '../../src/agent/runtime/journal.ts';
-import { Supervisor } from '../../src/agent/supervisor.ts';
+import { Supervisor } from '../../src/agent/supervisor/supervisor.ts';
 import { runThrough, startVirtualClock } from '../virtual-clock.ts';
 import { FakeKernelAgent, type Realserver } from './fake-kernel-agent.ts';
 import { FakeVrrp } from './fake-vrrp.ts';

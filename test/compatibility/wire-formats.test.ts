@@ -7,7 +7,7 @@ import { parseBlockRecords } from '../../src/agent/blocks/block-schema.ts';
 import { parseConfigRequest } from '../../src/agent/config/config-changes.ts';
 import { VrrpClient } from '../../src/agent/failover/vrrp-client.ts';
 import { systemClock } from '../../src/agent/kernel/clock.ts';
-import { signDatagram, verifyDatagram } from '../../src/agent/peer-sync/datagram-signature.ts';
+import { signDatagram, verifyDatagram } from '../../src/agent/runtime/signatures.ts';
 import { parseMessage } from '../../src/agent/vrrp/process/supervisor-socket.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/agent/wire/peer-message.ts';
 import { isSignedBy, splitTrailer } from '../../src/agent/wire/vrrp-hmac.ts';

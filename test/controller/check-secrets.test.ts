@@ -1,14 +1,10 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are secret references of topologies
 /** Follows a secret in a health check through everything that the controller stores or prints. */
 import { expect, it } from 'vitest';
-import { findSecrets } from '../../src/controller/cluster/find-secrets.ts';
-import {
-  maskTopology,
-  reconstructTopology,
-  unmaskTopology,
-} from '../../src/controller/cluster/history/topology-text.ts';
-import { diffSettings, formatSetting } from '../../src/controller/cluster/plan/setting-differences.ts';
-import { resolveSecrets } from '../../src/controller/commands/context/resolve-secrets.ts';
+import { diffSettings, formatSetting } from '../../src/controller/judge/plan/setting-differences.ts';
+import { resolveSecrets } from '../../src/controller/load/resolve-secrets.ts';
+import { findSecrets } from '../../src/controller/reach/records/find-secrets.ts';
+import { maskTopology, reconstructTopology, unmaskTopology } from '../../src/controller/reach/records/topology-text.ts';
 import { describeConfig } from '../../src/model/config/describe/describe-config.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { renderAcceptScript, renderRelayScript } from '../../src/controller/cluster/migration/relay-scripts.ts';
+import { renderAcceptScript, renderRelayScript } from '../../src/controller/jobs/migrate/relay-scripts.ts';
 import { runScript } from '../../vm-lab/exec.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';

@@ -4,11 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
-import {
-  buildTrialStep,
-  parseTrialResult,
-  type TrialCommand,
-} from '../../src/controller/cluster/migration/script-trial.ts';
+import { buildTrialStep, parseTrialResult, type TrialCommand } from '../../src/controller/jobs/migrate/script-trial.ts';
 import { toShellCommand } from '../../src/model/config/shell-command.ts';
 import { reboot } from '../../vm-lab/faults.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';

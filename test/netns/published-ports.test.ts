@@ -3,13 +3,13 @@
  * realserver has its default route through `front`. The gateway and the client are in `back`.
  */
 import { describe, it } from 'vitest';
-import { createHostReader } from '../../src/controller/cluster/verify/path-host-reader.ts';
-import { judgeRealserverRoutes } from '../../src/controller/cluster/verify/path-realserver-routes.ts';
 import { buildDesiredHosts } from '../../src/controller/host/desired/compute-desired-state.ts';
 import { renderRealserverScript } from '../../src/controller/host/desired/realserver-boot-script.ts';
 import { renderReplyMarkQuery } from '../../src/controller/host/desired/reply-marks.ts';
 import { replyMarksFact } from '../../src/controller/host/facts/reply-marks.ts';
 import { addReplyMarks } from '../../src/controller/host/operations/reply-marks.ts';
+import { createHostReader } from '../../src/controller/judge/verify/path-host-reader.ts';
+import { judgeRealserverRoutes } from '../../src/controller/judge/verify/path-realserver-routes.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it, vi } from 'vitest';
-import { buildRelease, packRelease } from '../../src/controller/cluster/release/build-agent-release.ts';
 import { UNPACK_SCRIPT } from '../../src/controller/host/operations/release-archive.ts';
+import { buildRelease, packRelease } from '../../src/controller/release/build-agent-release.ts';
 import { unpackPackages } from '../unpack-packages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-arm64-'));

@@ -8,7 +8,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { acquireLock } from '../../src/controller/cluster/lock.ts';
+import { acquireLock } from '../../src/controller/reach/lock.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Sshd } from '../controller/transport/ssh/sshd-fixture.ts';
 import { createLvsctlRunner, ROOT } from './lvsctl-runner.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readInventory } from '../../src/controller/commands/context/load-inventory.ts';
+import { readInventory } from '../../src/controller/load/load-inventory.ts';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { expectSameAsAnsible } from '../controller/inventory/ansible-golden.ts';
 import { writeFiles } from '../controller/inventory/write-files.ts';

@@ -8,8 +8,8 @@ import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { formatClusterMetrics, formatMetrics } from '../../src/model/status/metrics.ts';
-import { buildState } from '../controller/cluster/announcement/announcer-fixture.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
+import { buildState } from '../controller/steps/take-out/announcer-fixture.ts';
 import { createAgentState } from '../controller/tui/cluster-fixture.ts';
 import { ROOT } from './lvsctl-runner.ts';
 

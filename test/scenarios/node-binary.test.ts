@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { NODE_SHA256, NODE_VERSION } from '../../src/controller/cluster/release/node-binary.ts';
+import { NODE_SHA256, NODE_VERSION } from '../../src/controller/release/node-binary.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-node-'));

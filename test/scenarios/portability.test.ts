@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
 import { listUnportableNeeds } from '../../bin/portability.ts';
-import { buildRelease } from '../../src/controller/cluster/release/build-agent-release.ts';
 import { buildStartTest } from '../../src/controller/host/operations/agent-release.ts';
+import { buildRelease } from '../../src/controller/release/build-agent-release.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-portability-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { buildProbePlan } from '../../src/agent/checks/health/probes-from-config.ts';
-import { resolveSecrets } from '../../src/controller/commands/context/resolve-secrets.ts';
+import { resolveSecrets } from '../../src/controller/load/resolve-secrets.ts';
 import { configSchema } from '../../src/model/config/config.ts';
 import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { LoopbackServers } from '../agent/checks/probes/loopback-servers.ts';

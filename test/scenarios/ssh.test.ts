@@ -17,7 +17,7 @@ import { createServer, connect as dial, type Server, type Socket } from 'node:ne
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createAgentClient } from '../../src/controller/transport/agent-client/client.ts';
+import { createAgentClient } from '../../src/controller/reach/agent-client/client.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, ResolvedHost } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';

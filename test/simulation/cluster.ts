@@ -1,6 +1,7 @@
 /** A simulated site: directors, realservers, a router and clients. It knows what really works, without asking an agent. */
-import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
+
 import { buildDesiredHosts } from '../../src/controller/host/desired/compute-desired-state.ts';
+import { sha256Hex } from '../../src/controller/load/load-cluster.ts';
 import {
   BIRD_LEASE_PROTOCOL,
   LAST_RESORT_INTERFACE,

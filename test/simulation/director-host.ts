@@ -1,10 +1,10 @@
 /** Joins a simulated machine to a director, so that its files, units and control socket are those of the real agent. */
 
 import { createControlServer } from '../../src/agent/api/server.ts';
-import { HISTORY_FOLDER } from '../../src/controller/cluster/history/director-records.ts';
 import { AGENT_PATHS, AGENT_UNIT, UNCONFINED_UNIT, VRRP_UNIT } from '../../src/controller/host/desired/agent-units.ts';
 import { BIRD_UNIT } from '../../src/controller/host/desired/bird-config.ts';
 import { MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
+import { HISTORY_FOLDER } from '../../src/controller/reach/records/director-records.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { memoize } from '../../src/model/memoize.ts';

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { memfs } from 'memfs';
 import { routeRequest } from '../../src/agent/api/routes.ts';
 import { Journal } from '../../src/agent/runtime/journal.ts';
-import { Supervisor } from '../../src/agent/supervisor.ts';
+import { Supervisor } from '../../src/agent/supervisor/supervisor.ts';
 import { startVrrpProcess } from '../../src/agent/vrrp/process/main.ts';
 import { OverloadGuard } from '../../src/agent/vrrp/process/overload-guard.ts';
 import { AGENT_PATHS } from '../../src/controller/host/desired/agent-units.ts';

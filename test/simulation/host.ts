@@ -1,7 +1,8 @@
 /** A machine of the site as lvsctl sees it over SSH. director-host.ts and realserver-host.ts add what runs on it. */
-import { buildHostContext } from '../../src/controller/cluster/plan/plan.ts';
-import { buildReadSteps, parseHostFacts } from '../../src/controller/cluster/read-hosts.ts';
+
 import { planHostChanges } from '../../src/controller/host/operations/host-changes.ts';
+import { buildHostContext } from '../../src/controller/judge/plan/plan.ts';
+import { buildReadSteps, parseHostFacts } from '../../src/controller/reach/read-hosts.ts';
 import { extractWords, SimulatedMachine, toLines, toText } from '../controller/cluster/simulated-machine.ts';
 import { Work } from './work.ts';
 

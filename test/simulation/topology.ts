@@ -1,7 +1,7 @@
 /** Writes the outline of a simulated cluster's topology, to which edits.ts adds the other keys. */
 import { tmpdir } from 'node:os';
-import { sha256Hex } from '../../src/controller/commands/context/load-cluster.ts';
 import { serializeConfigForHash } from '../../src/controller/host/desired/agent-config.ts';
+import { sha256Hex } from '../../src/controller/load/load-cluster.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { GATEWAY, MACHINES, ROLE_PORT, ROUTED_VIP, ROUTED_VIP6, SECOND_VIP, VIP, VIP6 } from './site.ts';
 

@@ -1,6 +1,6 @@
 /** Checks promise 7 of docs/failures.md. It learns of the trials from the requests that lvsctl sends. */
-import { isNotice } from '../../src/controller/cluster/verify/state-finding.ts';
-import { verifyState } from '../../src/controller/cluster/verify/state-verification.ts';
+import { isNotice } from '../../src/controller/judge/verify/state-finding.ts';
+import { verifyState } from '../../src/controller/judge/verify/state-verification.ts';
 import type { Cluster } from './cluster.ts';
 
 const TRIAL_LIMIT_MS = 60_000;

@@ -1,5 +1,5 @@
 /** The command that `maintain` has started on a host, and its records there. detached-command.test.ts tests the real scripts. */
-import * as scripts from '../../src/controller/cluster/maintenance/detached-command.ts';
+import * as scripts from '../../src/controller/jobs/maintain/detached-command.ts';
 
 const WORK_MS = 4_000;
 

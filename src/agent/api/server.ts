@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { HttpError } from '../runtime/http-error.ts';
 import { ValidationError } from '../runtime/json-validator.ts';
-import type { Supervisor } from '../supervisor.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
 import { MAX_BODY_BYTES, routeRequest } from './routes.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** Stores the blocks in blocks.json, so that they survive a restart of the agent or the machine. */
 
 import type { Clock } from '../kernel/clock.ts';
-import { toListDigest } from '../peer-sync/datagram-signature.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { toListDigest } from '../runtime/signatures.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { blockRecordsSchema } from './block-schema.ts';

@@ -4,16 +4,16 @@ import type { Config } from '../../model/config/config.ts';
 import { indexServices } from '../../model/config/find-service.ts';
 import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
-import type { TableInputs } from '../ipvs/table/table-inputs.ts';
-import { findOverride } from '../ipvs/table/weight-override.ts';
+import { findOverride } from '../overrides/weight-override.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import type { TableInputs } from '../table/table-inputs.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
 import { ConfirmedChecks } from './confirmed-checks.ts';
 import { FallbackStore } from './fallback-store.ts';
 import { type HealthOfService, losesDestination } from './health/carry-over.ts';
 import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
+import type { ChecksView } from './health/service-rating.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
 import { KernelWeights } from './kernel-weights.ts';
 import { Prober } from './prober.ts';
@@ -114,7 +114,7 @@ export class HealthChecks {
     this.confirmedChecks.stop();
   }
 
-  get view(): AgentView['checks'] {
+  get view(): ChecksView {
     const { awaitsFirstResults, failsAll, overdueMs } = this.prober;
     return {
       awaitsFirstResults,

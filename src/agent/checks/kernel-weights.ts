@@ -1,7 +1,7 @@
 /** Finds the weights that the configured destinations have in the kernel's IPVS table. Does no I/O. */
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { listKernelServices, toDestinationId, toIpvsTunnel } from '../ipvs/table/desired-table.ts';
-import { buildSorryDestinations } from '../ipvs/table/sorry-server.ts';
+import { listKernelServices, toDestinationId, toIpvsTunnel } from '../table/desired-table.ts';
+import { buildSorryDestinations } from '../table/sorry-server.ts';
 import {
   type DestinationId,
   destinationKey,

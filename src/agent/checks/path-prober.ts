@@ -9,7 +9,7 @@ import { getDestinationLabel } from '../../model/destination-label.ts';
 import { createSemaphore } from '../../model/semaphore.ts';
 import type { PathProbeResult } from '../../model/status/path-probe-report.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
+import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
 import { pause } from '../runtime/pause.ts';

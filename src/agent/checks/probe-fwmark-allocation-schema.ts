@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import { dictionary, integer, timeSchema } from '../../model/config/field-schemas.ts';
-import type { Leases } from '../ipvs/table/stable-number-allocation.ts';
+import type { Leases } from '../table/stable-number-allocation.ts';
 
 export interface StoredLeases {
   /** The assigned marks, keyed by probe path (the route through IPVS to one realserver). */

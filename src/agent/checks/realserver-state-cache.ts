@@ -6,9 +6,9 @@
 
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '../../model/destination-label.ts';
-import { listRealserversOfSorryHost } from '../ipvs/table/sorry-server.ts';
-import { findOverride, type Override } from '../ipvs/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
+import { findOverride, type Override } from '../overrides/weight-override.ts';
+import { listRealserversOfSorryHost } from '../table/sorry-server.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { type CheckedDestination, type ProbePlan, splitRoleProbes } from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-health.ts';

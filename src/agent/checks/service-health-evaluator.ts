@@ -8,8 +8,7 @@ import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
-import { buildPolicyState } from '../api/service-policy-report.ts';
-import type { ServicePolicy } from '../ipvs/table/table-inputs.ts';
+import type { ServicePolicy } from '../table/table-inputs.ts';
 import { formatNote } from './fail-back-notes.ts';
 import { carryHealth, type HealthOfService } from './health/carry-over.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
@@ -32,6 +31,7 @@ import {
   RealserverStateCache,
   type RealserverStateCacheOptions,
 } from './realserver-state-cache.ts';
+import { buildPolicyState } from './service-policy-report.ts';
 
 /** A director that has just had clients joins no wait, because the peer is about to follow it instead. */
 const FOLLOW_MS = 4_000;

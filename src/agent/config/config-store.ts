@@ -8,8 +8,8 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
+import { writeVrrpConfig } from '../vrrp/files/vrrp-config-file.ts';
 import { type StoredConfig, storedConfigSchema } from './config-schema.ts';
-import { writeVrrpConfig } from './vrrp-config-file.ts';
 
 export class ConfigStore {
   readonly #path: string;

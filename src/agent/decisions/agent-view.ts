@@ -1,13 +1,14 @@
 /**
  * What the supervisor knows about this director. Reading it changes nothing, and takes the same time for any number of
- * services. Times are monotonic, except `wallMs` and `since`.
+ * services. Times are monotonic, except `wallMs`.
  */
-import type { ServiceRating } from '../checks/health/service-rating.ts';
+
+import type { ChecksView } from '../checks/health/service-rating.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { PeerMasterStatus } from '../peer-sync/peer-masters.ts';
+import type { PeersView } from '../peer-sync/peer-masters.ts';
 import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
+import type { TableStatus } from '../table/table-inputs.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface AgentView {
   readonly nowMs: number;
@@ -15,28 +16,8 @@ export interface AgentView {
   /** The active configuration, which may still be rolled back. */
   readonly stored: StoredConfig | null;
   readonly isOnTrial: boolean;
-  readonly checks: {
-    readonly awaitsFirstResults: boolean;
-    /** Whether there are checks, and none of them passes. */
-    readonly failsAll: boolean;
-    /** How long the next start or deadline of a probe is past. */
-    readonly overdueMs: number;
-    readonly getRating: (service: string) => ServiceRating;
-    /** Whether a service that has no quorum during a trial would have it with the confirmed configuration. */
-    readonly wouldServeIfUndone: (service: string) => boolean;
-  };
-  readonly table: {
-    /** The kernel's table at the last reconciliation. */
-    readonly entries: readonly ServiceEntry[];
-    readonly reconciledMs: number | null;
-    /** null unless the kernel rejects a part of the table or of its settings. */
-    readonly errorsSinceMs: number | null;
-    /** null while there are errors, or there is no configuration. */
-    readonly programmedSinceMs: number | null;
-    readonly hasMarks: boolean;
-    /** Whether the receiving sync daemon runs. */
-    readonly hearsSync: boolean;
-  };
+  readonly checks: ChecksView;
+  readonly table: TableStatus;
   readonly blocks: { readonly isPending: boolean };
   readonly vrrp: {
     readonly isConnected: boolean;
@@ -54,21 +35,7 @@ export interface AgentView {
     /** The new MASTERs that no client has reached yet, each with the time since the takeover. */
     readonly unreached: ReadonlyMap<string, number>;
   };
-  readonly peers: {
-    /** The last configuration that was activated without errors. */
-    readonly activated: StoredConfig | null;
-    /** The generation that the peers are told. During a trial, it is that of the confirmed configuration. */
-    readonly toldGeneration: number;
-    /** Empty without a peer sync key, because no peer could be heard. */
-    readonly all: readonly Peer[];
-    /** The peers whose overrides or blocks differ from those of this director. */
-    readonly withOtherLists: readonly Peer[];
-    /** null while peer sync does not run. */
-    readonly startedMs: number | null;
-    /** Set while a peer has a newer configuration, unless an operator has released that hold. */
-    readonly outdated: { readonly reason: string; readonly since: number } | null;
-    readonly getMasterStatus: (vips: readonly string[]) => PeerMasterStatus;
-  };
+  readonly peers: PeersView;
   /** `isUnderWay` is also true if a resync is about to start, and undefined if this director copies no tables. */
   readonly resync: { readonly isUnderWay: boolean | undefined };
 }

@@ -5,7 +5,7 @@ import { ALL_FAILING, findLowerStep, type Rank } from '../../model/rank.ts';
 import { listExportedVips } from '../../model/status/announcements.ts';
 import type { BgpState } from '../../model/status/bgp-state.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { CONTACT_TIMEOUT_MS, isSilent, type Peer } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, hasAny, isSilent, type Peer } from '../peer-sync/peer-state.ts';
 import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
@@ -16,7 +16,6 @@ import {
   type Candidate,
   FALLBACKS,
   findShortfall,
-  hasAny,
   isUnwell,
   mustAbstain,
   rankObstacles,

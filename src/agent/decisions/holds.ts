@@ -1,8 +1,8 @@
 /** Decides what keeps the VRRP instances of this director from becoming MASTER (vrrp/protocol/takeover-hold.ts). */
 
 import { WAIT_FOR_PEERS_MS } from '../../model/config/peer-sync-settings.ts';
-import type { HoldRecord } from '../failover/takeover-hold-schema.ts';
 import { findMasterPeer } from '../peer-sync/peer-state.ts';
+import type { HoldRecord } from '../vrrp/files/hold-schema.ts';
 import type { Restraints } from '../vrrp/protocol/instance-state.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import { FIRST_RESULTS_TIMEOUT_MS } from '../vrrp/protocol/timer-intervals.ts';

@@ -1,12 +1,16 @@
 /** Lists the VRRP instances that this director takes part in, and the groups in which they move. */
+
 import { type Address, isLinkLocal } from '../../model/address.ts';
+import { mapAnnouncedServices } from '../../model/config/bgp.ts';
 import { groupBySyncGroup } from '../../model/config/sync-group.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import { listInstanceIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import { hasAny } from '../peer-sync/peer-state.ts';
 import { GRACE_INTERVALS } from '../vrrp/protocol/restraints.ts';
-import { mapInstanceServices } from './obstacles.ts';
+import type { AgentView } from './agent-view.ts';
+import { listInstanceServices, mapInstanceServices } from './obstacles.ts';
 
 export interface LocalInstance extends InstanceConfig {
   /** The first VIP, by which the directors know the instance, whatever its name and VRID. */
@@ -89,3 +93,15 @@ const index = memoize(({ config, self }: StoredConfig) => {
   );
   return { instances, groups };
 });
+
+/** Lists the services whose VIPs this director has as MASTER, or announces. */
+export function listServedServices(view: AgentView, announcedVips: readonly string[]): Set<string> {
+  const { stored, vrrp } = view;
+  const masters = vrrp.instances.filter(({ state }) => vrrp.isAlive && state === 'MASTER');
+  const announced = stored?.config.bgp?.announcements.filter(({ vips }) => hasAny(announcedVips, vips)) ?? [];
+  const byAnnouncement = mapAnnouncedServices(announced.length > 0 && stored ? stored.config : { services: [] });
+  return new Set([
+    ...masters.flatMap(({ name }) => listInstanceServices(view, name)),
+    ...announced.flatMap(({ name }) => [...(byAnnouncement.get(name) ?? [])]),
+  ]);
+}

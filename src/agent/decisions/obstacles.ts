@@ -3,7 +3,7 @@
 import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { memoize } from '../../model/memoize.ts';
-import type { ServiceRating } from '../checks/health/service-rating.ts';
+import type { ChecksView, ServiceRating } from '../checks/health/service-rating.ts';
 import { findRemovingPeer } from '../peer-sync/peer-state.ts';
 import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
@@ -67,7 +67,7 @@ export function listObstacles(view: AgentView, services: readonly string[] = [])
   return [...obstacles, ...services.flatMap((service) => listServiceObstacles(checks, service))];
 }
 
-function listServiceObstacles(checks: AgentView['checks'], subject: string): Obstacle[] {
+function listServiceObstacles(checks: ChecksView, subject: string): Obstacle[] {
   const rating = checks.getRating(subject);
   return rating.isWell
     ? []

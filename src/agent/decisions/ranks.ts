@@ -2,9 +2,10 @@
  * Ranks this director and its peers for a group of VIPs (model/rank.ts), and holds the two rules that VRRP and
  * BGP share: when to leave the VIPs to a peer, and when not to claim them. A failure that all directors see moves nothing.
  */
+
 import { memoize } from '../../model/memoize.ts';
 import { ALL_FAILING, BEST_RANK, findLowerStep, type Rank } from '../../model/rank.ts';
-import { hasConfig, type Peer } from '../peer-sync/peer-state.ts';
+import { hasAny, hasConfig, type Peer } from '../peer-sync/peer-state.ts';
 import { GOOD_STANDING, type Standing } from '../wire/standings.ts';
 import type { AgentView } from './agent-view.ts';
 import { findObstacle, listSubjects, type Obstacle } from './obstacles.ts';
@@ -66,11 +67,6 @@ export function isUnwell(obstacles: readonly Obstacle[]): boolean {
 }
 
 const indexStandings = memoize((all: readonly Standing[]) => new Map(all.map((own) => [own.vip, own])));
-const toSet = memoize((vips: readonly string[]) => new Set(vips));
-
-export function hasAny(listed: readonly string[] | null | undefined, vips: readonly string[]): boolean {
-  return listed != null && vips.some((vip) => toSet(listed).has(vip));
-}
 
 /** A release before 0.19.0 says only whether it is degraded. A message from a wrong clock says nothing. */
 export function readStanding({ lastMessage }: Peer, vips: readonly string[]): Standing {

@@ -6,13 +6,13 @@
  * to an instance on another network only while the configurations differ.
  */
 import { BEST_RANK, findLowerStep } from '../../model/rank.ts';
-import { hasConfig, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
+import { hasAny, hasConfig, isInContact, PEER_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
 import type { InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 import type { Standing } from '../wire/standings.ts';
 import { type AgentView, listHeardPeers } from './agent-view.ts';
 import { type LocalInstance, listLocalInstances } from './local-instances.ts';
-import { hasAny, readStanding } from './ranks.ts';
+import { readStanding } from './ranks.ts';
 
 /** Advertisements count as missing, and VRRP as unable to end a contest, after this many intervals of at least 1 s. */
 const PATIENCE_INTERVALS = 1.5;

@@ -4,7 +4,7 @@
  */
 import type { Address } from '../../model/address.ts';
 import type { Rank } from '../../model/rank.ts';
-import { CONTACT_TIMEOUT_MS, type Peer } from '../peer-sync/peer-state.ts';
+import { CONTACT_TIMEOUT_MS, hasAny, type Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint } from '../vrrp/protocol/instance-state.ts';
 import type { Standing } from '../wire/standings.ts';
 import { type AgentView, hasSilentPeer, listHeardPeers } from './agent-view.ts';
@@ -13,7 +13,6 @@ import { findObstacle, listObstacles, listTrackerObstacles } from './obstacles.t
 import { decideAsBackup, isMasterCutOff, type Situation } from './preemption.ts';
 import {
   findShortfall,
-  hasAny,
   isSick,
   isUnwell,
   rankObstacles,

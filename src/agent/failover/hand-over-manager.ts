@@ -8,10 +8,13 @@ import type { Config } from '../../model/config/config.ts';
 import { isSyncActive, isSyncedByTime, SYNC_FLUSH_MS } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
-import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
-import { countInstanceConnections, listInstanceVips } from '../ipvs/table/count-vip-connections.ts';
-import type { DesiredService } from '../ipvs/table/desired-table.ts';
+import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import { StateFile } from '../runtime/state-file.ts';
+import { countInstanceConnections, listInstanceVips } from '../table/count-vip-connections.ts';
+import type { DesiredService } from '../table/desired-table.ts';
 import {
   buildRelayServices,
   countRelayedConnections,
@@ -19,19 +22,16 @@ import {
   isRelayed,
   listRelayMarkRules,
   type RelayRequest,
-} from '../ipvs/table/failover-connection-relay.ts';
+} from '../table/failover-connection-relay.ts';
 import {
   createRelayProgress,
   findRelayEndReason,
   type RelayObservation,
   type RelayProgress,
   updateRelayProgress,
-} from '../ipvs/table/failover-connection-relay-expiry.ts';
-import type { FwmarkRule } from '../ipvs/table/fwmark-rules.ts';
-import type { TemporarySysctls } from '../ipvs/temporary-sysctls.ts';
-import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
-import type { Runtime } from '../runtime/runtime.ts';
-import { StateFile } from '../runtime/state-file.ts';
+} from '../table/failover-connection-relay-expiry.ts';
+import type { FwmarkRule } from '../table/fwmark-rules.ts';
+import { findSyncEndpoint } from '../table/sync-daemons.ts';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../vrrp/protocol/supervisor-messages.ts';
 import { relaysSchema } from './connection-relay-schema.ts';
 import { LameDuck, type LameDuckOptions } from './lame-duck.ts';

@@ -8,13 +8,13 @@ import { findRenamedInstances, withRenamedKeys } from '../../model/config/rename
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import { ROTATIONS_FORMAT } from '../config/hmac-schema.ts';
-import { type HmacStatePaths, readHmacState } from '../config/hmac-state-file.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import { listLocalInstances } from '../decisions/local-instances.ts';
 import { hasConfig } from '../peer-sync/peer-state.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
+import { ROTATIONS_FORMAT } from '../vrrp/files/hmac-schema.ts';
+import { type HmacStatePaths, readHmacState } from '../vrrp/files/hmac-state-file.ts';
 import {
   finishRotation,
   getHmacSettings,

@@ -6,10 +6,10 @@
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { JOIN_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
-import { JOINING_FILE, JOINING_FORMAT, type JoiningInstance, toJoinHold } from '../config/joining-file.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
+import { JOINING_FILE, JOINING_FORMAT, type JoiningInstance, toJoinHold } from '../vrrp/files/joining-file.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Hold } from '../vrrp/protocol/takeover-hold.ts';
 

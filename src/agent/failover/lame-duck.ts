@@ -9,15 +9,11 @@ import { listNotifySections } from '../../model/config/sync-group.ts';
 import { isProbeSource } from '../../model/config/via-vip-probes.ts';
 import { type ConnectionEntry, getConnectionKey } from '../../model/ipvs-connection.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
-import {
-  countInstanceConnections,
-  countInstancePackets,
-  listInstanceVips,
-} from '../ipvs/table/count-vip-connections.ts';
-import { IDLE_TIMEOUT_MS } from '../ipvs/table/failover-connection-relay-expiry.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
 import { hasRelayEnded } from '../peer-sync/peer-state.ts';
+import { countInstanceConnections, countInstancePackets, listInstanceVips } from '../table/count-vip-connections.ts';
+import { IDLE_TIMEOUT_MS } from '../table/failover-connection-relay-expiry.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LameDuckOptions {

@@ -11,8 +11,8 @@ import { listLocalInstances } from '../decisions/local-instances.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
+import { type HoldRecord, holdsSchema } from '../vrrp/files/hold-schema.ts';
 import { JoinHolds } from './join-holds.ts';
-import { type HoldRecord, holdsSchema } from './takeover-hold-schema.ts';
 
 export interface HoldManagerOptions extends Runtime {
   readonly view: AgentView;

@@ -1,21 +1,12 @@
 /** Runs the scripts that VRRP instances track, each at its interval, and keeps their states. */
-import { pickRunAs, type RunAs } from '../../model/config/schema/run-as.ts';
+
+import { pickRunAs } from '../../model/config/schema/run-as.ts';
 import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { type ScriptTrackerState, updateScriptTracker } from '../checks/health/script-tracker.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Journal } from '../runtime/journal.ts';
+import type { RunScript } from '../runtime/script-runner.ts';
 import type { TrackerState } from '../vrrp/protocol/tracked-state.ts';
-
-/**
- * Runs a tracked script once. Aborting the signal terminates the script. The promise never rejects.
- * @param onHint - called if the script succeeded, but the sandbox probably prevented a part of its work
- * @returns why the script failed, or undefined if it succeeded
- */
-export type RunScript = (
-  script: Pick<TrackScriptConfig, 'run' | keyof RunAs | 'timeoutMs'>,
-  signal: AbortSignal,
-  onHint?: (hint: string) => void,
-) => Promise<string | undefined>;
 
 export interface TrackedScriptsOptions {
   readonly clock: Clock;

@@ -15,10 +15,11 @@ import type { Prober } from '../checks/prober.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import type { RunScript } from '../runtime/script-runner.ts';
 import type { TrackerKind, TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { TrackedFiles } from './tracked-files.ts';
 import { TrackedProcesses, type TrackedProcessesOptions } from './tracked-processes.ts';
-import { type RunScript, TrackedScripts } from './tracked-scripts.ts';
+import { TrackedScripts } from './tracked-scripts.ts';
 import type { VrrpClient } from './vrrp-client.ts';
 
 export interface TrackersOptions extends Runtime, Pick<TrackedProcessesOptions, 'processTable'> {

@@ -12,16 +12,13 @@ import type { Config } from '../../model/config/config.ts';
 import { toKernelAddress } from '../../model/ipvs-connection.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { ClosedConnections, EntryFilter } from '../kernel/expire-closed-connections.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { EntryOwners } from '../resync/entry-owners.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { IpvsChange, ServiceEntry } from '../wire/ipvs.ts';
-import { withConnectionExpiry, withoutConnectionExpiry } from './expire-connections.ts';
-import { EXPIRY_WAITS_MS } from './mode-change.ts';
-import { findSyncEndpoint } from './sync-daemons.ts';
-import type { DesiredService } from './table/desired-table.ts';
+import type { DesiredService } from '../table/desired-table.ts';
 import {
   countEntries,
   findTargets,
@@ -31,8 +28,11 @@ import {
   type ResetTarget,
   toPlaceKey,
   withRemoved,
-} from './table/reset-plan.ts';
-import type { TemporarySysctls } from './temporary-sysctls.ts';
+} from '../table/reset-plan.ts';
+import { findSyncEndpoint } from '../table/sync-daemons.ts';
+import type { IpvsChange, ServiceEntry } from '../wire/ipvs.ts';
+import { withConnectionExpiry, withoutConnectionExpiry } from './expire-connections.ts';
+import { EXPIRY_WAITS_MS } from './mode-change.ts';
 
 export interface ConnectionResetterOptions extends Pick<Runtime, 'clock' | 'journal'> {
   readonly ipvs: Ipvs;

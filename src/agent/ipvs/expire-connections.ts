@@ -4,7 +4,7 @@
  * mode of a realserver. It also needs this when clients that reuse a source port could stay on a realserver with weight
  * 0. At all other times the sysctl is off.
  */
-import type { TemporarySysctls } from './temporary-sysctls.ts';
+import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 
 const EXPIRE_NODEST_CONN = { 'net.ipv4.vs.expire_nodest_conn': '1' };
 

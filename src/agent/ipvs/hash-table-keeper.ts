@@ -9,15 +9,15 @@ import { dictionary, weightSchema } from '../../model/config/field-schemas.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import type { DesiredService } from './table/desired-table.ts';
+import type { DesiredService } from '../table/desired-table.ts';
 import {
   compareDestinations,
   describeHashTable,
   type HashWeights,
   planHashRepairs,
   planOrderRepair,
-} from './table/hash-table-plan.ts';
+} from '../table/hash-table-plan.ts';
+import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
 
 export interface HashTableKeeperOptions extends Runtime {
   readonly ipvs: Ipvs;

@@ -6,20 +6,20 @@ import type { CheckChange, HealthChecks } from '../checks/health-checks.ts';
 import type { PathReservations } from '../checks/probes/via-vip-probe.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
+import type { DesiredService } from '../table/desired-table.ts';
+import { DesiredTableCache } from '../table/desired-table-cache.ts';
+import { isReservedMark } from '../table/failover-connection-relay.ts';
+import type { FwmarkRule } from '../table/fwmark-rules.ts';
+import type { InstanceRole } from '../table/inactive-master-only-services.ts';
+import { RampPacer } from '../table/ramp-pacer.ts';
+import type { TableStatus } from '../table/table-inputs.ts';
 import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import type { SyncLoad } from './sync-message-size.ts';
-import type { DesiredService } from './table/desired-table.ts';
-import { DesiredTableCache } from './table/desired-table-cache.ts';
-import { isReservedMark } from './table/failover-connection-relay.ts';
-import type { FwmarkRule } from './table/fwmark-rules.ts';
-import type { InstanceRole } from './table/inactive-master-only-services.ts';
-import { RampPacer } from './table/ramp-pacer.ts';
 import {
   PATH_VERIFICATION_CAUSE,
   SUSPECT_CAUSE,
@@ -198,7 +198,7 @@ export class IpvsController {
     if (this.settings.makeDue()) this.#reconcileSettings(false).catch((error: Error) => this.#logFailure(error));
   }
 
-  get view(): AgentView['table'] {
+  get view(): TableStatus {
     return {
       entries: this.#table.view.entries,
       reconciledMs: this.#reconciledMs,

@@ -12,12 +12,12 @@ import type { AgentState } from '../../model/status/agent-state.ts';
 import type { Firewall, ListenerMatch, SyncChannel } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { ListedRules } from '../kernel/listed-rules.ts';
+import { type FwmarkRule, listFwmarkRules } from '../table/fwmark-rules.ts';
+import { listSourceNatRules } from '../table/source-nat-rules.ts';
+import { buildSyncDaemons, canKeepDaemon } from '../table/sync-daemons.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
-import { buildSyncDaemons, canKeepDaemon } from './sync-daemons.ts';
 import { chooseMessageSize, isBusy, type SyncLoad } from './sync-message-size.ts';
-import { type FwmarkRule, listFwmarkRules } from './table/fwmark-rules.ts';
-import { listSourceNatRules } from './table/source-nat-rules.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };

@@ -5,20 +5,20 @@
 
 import type { Address } from '../../model/address.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { ResolveMacs } from '../kernel/neighbours.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { LocalListenerStore } from './local-listener-store.ts';
-import type { DesiredService } from './table/desired-table.ts';
-import type { FwmarkRule } from './table/fwmark-rules.ts';
-import type { InstanceRole } from './table/inactive-master-only-services.ts';
+import type { DesiredService } from '../table/desired-table.ts';
+import type { FwmarkRule } from '../table/fwmark-rules.ts';
+import type { InstanceRole } from '../table/inactive-master-only-services.ts';
 import {
   buildLocalDeliveryServices,
   buildLocalDeliverySysctls,
   listLocalDeliveryRules,
   listLocalListeners,
   listPeerAddresses,
-} from './table/local-delivery-plan.ts';
-import type { TemporarySysctls } from './temporary-sysctls.ts';
+} from '../table/local-delivery-plan.ts';
+import { LocalListenerStore } from './local-listener-store.ts';
 
 export interface LocalDeliveryOptions extends Runtime {
   readonly runtimeFolder: string;

@@ -10,7 +10,7 @@ import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import { addressSchema, durationSchema, portSchema, timeSchema } from '../../model/config/field-schemas.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { LocalListener } from './table/local-delivery-plan.ts';
+import type { LocalListener } from '../table/local-delivery-plan.ts';
 
 /** Added to the drain timeout. The last director starts to drain only after the others have been verified. */
 const ROLLOUT_MARGIN_MS = 300_000;

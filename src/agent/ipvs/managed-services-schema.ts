@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 import { dictionary, timeSchema } from '../../model/config/field-schemas.ts';
 import type { StateFormat } from '../runtime/state-format.ts';
-import type { TableOwnership } from './table/managed-services.ts';
+import type { TableOwnership } from '../table/managed-services.ts';
 
 const entrySchema = z.object({
   drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),

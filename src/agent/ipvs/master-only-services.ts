@@ -2,8 +2,8 @@
 
 import type { Config } from '../../model/config/config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import { type InstanceRole, listServiceKeys, listStandbyServices } from '../table/inactive-master-only-services.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
-import { type InstanceRole, listServiceKeys, listStandbyServices } from './table/inactive-master-only-services.ts';
 
 export class MasterOnlyServices {
   /** Returns the IPVS table as last read. */

@@ -13,6 +13,7 @@
 import type { Clock } from '../kernel/clock.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { pause } from '../runtime/pause.ts';
+import { TableLookup } from '../table/table-lookup.ts';
 import {
   destinationKey,
   type IpvsChange,
@@ -21,7 +22,6 @@ import {
   type ServiceId,
   serviceKey,
 } from '../wire/ipvs.ts';
-import { TableLookup } from './table/table-lookup.ts';
 
 export interface ModeChange {
   readonly op: 'set-destination';

@@ -10,9 +10,9 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
+import type { FwmarkRule } from '../table/fwmark-rules.ts';
 import { IpvsSettings } from './ipvs-settings.ts';
 import type { SyncLoad } from './sync-message-size.ts';
-import type { FwmarkRule } from './table/fwmark-rules.ts';
 
 /**
  * How often the firewall marks, timeouts and sync daemons are reconciled. The interval is long because these settings

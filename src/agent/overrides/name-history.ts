@@ -4,8 +4,8 @@
  * names. Does no I/O.
  */
 import { getNewName, hasSameNames, type NameTable, type Renames } from '../../model/config/renames.ts';
-import type { OverrideTarget } from '../ipvs/table/weight-override.ts';
-import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
+import type { OverrideTarget } from './weight-override.ts';
+import type { OverrideSet } from './weight-override-set.ts';
 
 export interface Naming extends NameTable {
   /** The hashes of the configurations that use these names, newest first. */

@@ -9,16 +9,15 @@ import { findActiveDrain, findServingRealservers } from '../../model/status/drai
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { consumeReplacedConfig } from '../config/replaced-config.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
-import { isSameOverrideTarget, type Override, type OverrideTarget } from '../ipvs/table/weight-override.ts';
-import type { OverrideSet } from '../ipvs/table/weight-override-set.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { OverrideStore } from './override-store.ts';
+import { isSameOverrideTarget, type Override, type OverrideTarget } from './weight-override.ts';
+import type { OverrideSet } from './weight-override-set.ts';
 
 export interface OverrideManagerOptions extends Runtime {
   readonly store: OverrideStore;
-  readonly view: AgentView;
+  readonly view: { readonly stored: StoredConfig | null };
   /**
    * Updates the kernel's IPVS table to match the configuration and the overrides, and resolves when the update is done.
    */

@@ -13,6 +13,10 @@ import {
   updateNameTable,
 } from '../../model/config/renames.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import { StateFile } from '../runtime/state-file.ts';
+import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
+import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
 import {
   hasExpired,
   isSameOverrideTarget,
@@ -20,7 +24,7 @@ import {
   type OverrideTarget,
   withOverrides,
   withoutOverrides,
-} from '../ipvs/table/weight-override.ts';
+} from './weight-override.ts';
 import {
   createTombstones,
   mergeOverrides,
@@ -28,11 +32,7 @@ import {
   stampOverrides,
   type Tombstone,
   toStoredOverrides,
-} from '../ipvs/table/weight-override-set.ts';
-import type { Runtime } from '../runtime/runtime.ts';
-import { StateFile } from '../runtime/state-file.ts';
-import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
-import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
+} from './weight-override-set.ts';
 
 export interface OverrideStoreOptions extends Runtime {
   /** Folder of the files. Tombstones have their own file, so that release 0.1.0 can still read overrides.json. */

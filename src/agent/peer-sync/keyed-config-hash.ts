@@ -2,8 +2,9 @@
  * Hides the hash of the configuration in peer sync messages. The configuration contains secrets, so anyone who captured
  * its plain hash could test guesses of a password against it.
  */
+
+import { computeSignature } from '../runtime/signatures.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
-import { computeSignature } from './datagram-signature.ts';
 
 const PREFIX = 'keyed:';
 

@@ -2,12 +2,12 @@
 
 import type { BlockManager } from '../blocks/block-manager.ts';
 import { serializeBlock } from '../blocks/block-set.ts';
-import { type OverrideSet, serializeOverrideSet } from '../ipvs/table/weight-override-set.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
+import { type OverrideSet, serializeOverrideSet } from '../overrides/weight-override-set.ts';
+import { toListDigest } from '../runtime/signatures.ts';
 import type { BlockRecord } from '../wire/block.ts';
 import { encodeEntry, type PeerOverrideEntry, type PeerSyncMessage } from '../wire/peer-message.ts';
-import { toListDigest } from './datagram-signature.ts';
 import { batchEntries, toEntries, toOverrideSet } from './override-encoding.ts';
 import type { AcceptedMessage } from './peer-receiver.ts';
 import { hasDifferentBlocks, type Peer } from './peer-state.ts';

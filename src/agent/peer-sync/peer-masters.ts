@@ -2,6 +2,7 @@
  * Tracks the VIPs for which other directors report being MASTER. This is needed for rules that keep this director from
  * becoming MASTER only while another director serves the VIPs (holds with `whileServed`).
  */
+import type { StoredConfig } from '../config/config-schema.ts';
 import type { Peer } from './peer-state.ts';
 
 /**
@@ -43,4 +44,21 @@ export class PeerMasters {
     });
     return peers.length > 0 && haveAllReported ? 'not served' : 'unknown';
   }
+}
+
+/** What the decisions know about the peers. Times are monotonic, except `since`. */
+export interface PeersView {
+  /** The last configuration that was activated without errors. */
+  readonly activated: StoredConfig | null;
+  /** The generation that the peers are told. During a trial, it is that of the confirmed configuration. */
+  readonly toldGeneration: number;
+  /** Empty without a peer sync key, because no peer could be heard. */
+  readonly all: readonly Peer[];
+  /** The peers whose overrides or blocks differ from those of this director. */
+  readonly withOtherLists: readonly Peer[];
+  /** null while peer sync does not run. */
+  readonly startedMs: number | null;
+  /** Set while a peer has a newer configuration, unless an operator has released that hold. */
+  readonly outdated: { readonly reason: string; readonly since: number } | null;
+  readonly getMasterStatus: (vips: readonly string[]) => PeerMasterStatus;
 }

@@ -5,6 +5,7 @@ import {
   PEER_SYNC_PORT,
   type PeerSyncEndpoint,
 } from '../../model/config/peer-sync-settings.ts';
+import { memoize } from '../../model/memoize.ts';
 import { formatSilentPeer } from '../../model/status/unresponsive-peer-alarm.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
@@ -141,4 +142,10 @@ function describeConfigMismatch(director: string, { generation, hash }: PeerMess
   return hash === local.hash
     ? []
     : [`${director} has a different configuration with the same generation ${generation}; run \`lvsctl apply\``];
+}
+
+const toSet = memoize((vips: readonly string[]) => new Set(vips));
+
+export function hasAny(listed: readonly string[] | null | undefined, vips: readonly string[]): boolean {
+  return listed != null && vips.some((vip) => toSet(listed).has(vip));
 }

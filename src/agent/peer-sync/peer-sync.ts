@@ -6,11 +6,11 @@
 import type { Address } from '../../model/address.ts';
 import { listPeerSyncEndpoints, type PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
 import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
 import { concealHashes, revealHashes } from './keyed-config-hash.ts';
 import { type ListBatch, ListSync, type ListSyncOptions } from './list-sync.ts';
+import type { PeersView } from './peer-masters.ts';
 import { PeerMasters } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
 import { PeerReceiver, parseMessage } from './peer-receiver.ts';
@@ -98,7 +98,7 @@ export class PeerSync {
     this.#evaluate();
   }
 
-  get view(): AgentView['peers'] {
+  get view(): PeersView {
     const all = this.#transport.hasKey ? this.#receiver.peers : [];
     const nowMs = this.#options.clock.now();
     return {

@@ -5,7 +5,7 @@
 
 import { KEY_SUFFIXES, parseKeyFile } from '../../model/config/peer-sync-settings.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { sha256 } from './datagram-signature.ts';
+import { sha256 } from '../runtime/signatures.ts';
 
 /** How long the previous key stays in use. This is longer than the `lvsctl apply` run that replaces the key. */
 const PREVIOUS_KEY_LIFETIME_MS = 3_600_000;

@@ -7,7 +7,7 @@ import type { Address } from '../../model/address.ts';
 import { PEER_SYNC_PORT } from '../../model/config/peer-sync-settings.ts';
 import type { DatagramSocket, Datagrams } from '../kernel/peer-udp-sockets.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { signDatagram, verifyDatagram } from './datagram-signature.ts';
+import { signDatagram, verifyDatagram } from '../runtime/signatures.ts';
 import { PeerSyncKeys } from './shared-keys.ts';
 
 /** The maximum size of a valid peer sync datagram. It is large only with hundreds of VRRP instances. */

@@ -10,12 +10,14 @@ import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../model/config/peer-s
 import type { ResyncState } from '../../model/status/agent-state.ts';
 import { formatResync, isUnderWay, RESYNC_LIMIT_MS } from '../../model/status/resync.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
-import type { AgentView } from '../decisions/agent-view.ts';
-import { findSyncEndpoint } from '../ipvs/sync-daemons.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
+import type { PeersView } from '../peer-sync/peer-masters.ts';
 import { isInContact, listPeerMasters, type Peer } from '../peer-sync/peer-state.ts';
 import type { Journal } from '../runtime/journal.ts';
+import { findSyncEndpoint } from '../table/sync-daemons.ts';
+import type { TableStatus } from '../table/table-inputs.ts';
+import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { IpvsTimeouts } from '../wire/ipvs.ts';
 import { Channel } from './channel.ts';
 import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
@@ -33,7 +35,16 @@ export interface ResyncManagerOptions {
   readonly journal: Journal;
   readonly resyncTransport: ResyncTransport;
   readonly connectionTable: ConnectionTableAccess;
-  readonly view: AgentView;
+  readonly view: {
+    readonly stored: StoredConfig | null;
+    readonly table: TableStatus;
+    readonly peers: PeersView;
+    readonly vrrp: {
+      readonly isConnected: boolean;
+      readonly reported: object | null;
+      readonly instances: readonly InstanceReport[];
+    };
+  };
   readonly keys: () => readonly Uint8Array[];
   readonly relayedVips: () => readonly string[];
   readonly readTimeouts: () => Promise<IpvsTimeouts>;

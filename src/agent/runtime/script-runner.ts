@@ -13,8 +13,8 @@ import { findSandboxHint } from '../../model/config/sandbox-hint.ts';
 import { type RunAs, UNCONFINED_SOCKET } from '../../model/config/schema/run-as.ts';
 import { listSecretValues, revealValues } from '../../model/config/secret-source.ts';
 import { findShellText } from '../../model/config/shell-command.ts';
+import type { TrackScriptConfig } from '../../model/config/vrrp-instance.ts';
 import { createSecretRedactor } from '../../model/redact-secrets.ts';
-import type { RunScript } from '../failover/tracked-scripts.ts';
 import { findRootScriptProblem } from './root-script-check.ts';
 
 export interface Program extends RunAs {
@@ -209,3 +209,14 @@ function isHelperFailure(code: number | null, output: string): boolean {
 function getSignalName(number: number): string {
   return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
 }
+
+/**
+ * Runs a tracked script once. Aborting the signal terminates the script. The promise never rejects.
+ * @param onHint - called if the script succeeded, but the sandbox probably prevented a part of its work
+ * @returns why the script failed, or undefined if it succeeded
+ */
+export type RunScript = (
+  script: Pick<TrackScriptConfig, 'run' | keyof RunAs | 'timeoutMs'>,
+  signal: AbortSignal,
+  onHint?: (hint: string) => void,
+) => Promise<string | undefined>;

@@ -1,14 +1,15 @@
 /** Selects the hosts for `lvsctl destroy`, including those that have left the topology. */
-import { hasDrainingDestination } from '../cluster/destroy/hosts-in-use.ts';
-import { collectAgentStates } from '../cluster/plan/cluster-snapshot.ts';
-import { type HostSnapshot, readHosts, type Target } from '../cluster/read-hosts.ts';
-import { readRemovedHosts } from '../cluster/removed-hosts/removed-host-records.ts';
-import { writeRemovedHosts } from '../cluster/removed-hosts/removed-hosts-store.ts';
+
 import { buildEmptyDesiredHost } from '../host/operations/agent-removal.ts';
 import { indexHostsByGroup, matchHosts } from '../inventory/host-pattern.ts';
+import { collectAgentStates } from '../judge/plan/cluster-snapshot.ts';
+import { readRemovedHosts } from '../judge/plan/removed-host-records.ts';
+import { writeRemovedHosts } from '../judge/plan/removed-hosts-store.ts';
+import { type LoadedCluster, parseLimit, type RefreshableSnapshot } from '../load/load-cluster.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
-import { type LoadedCluster, parseLimit, type RefreshableSnapshot } from './context/load-cluster.ts';
+import { type HostSnapshot, readHosts, type Target } from '../reach/read-hosts.ts';
+import { hasDrainingDestination } from '../steps/take-out/hosts-in-use.ts';
 
 /**
  * Returns the plain names in --limit that the topology does not know. Only the directors can tell whether they are

@@ -2,26 +2,25 @@
 
 import { Command } from 'commander';
 import { formatExportCommand, listUnmanagedRealservers } from '../../model/config/unmanaged-realservers.ts';
-import { destroyHosts, listRemainingModules } from '../cluster/destroy/destroy.ts';
-import { planDestroy } from '../cluster/destroy/destroy-host.ts';
-import { findEmptyRealservers } from '../cluster/destroy/empty-realservers.ts';
-import type { InUseReason } from '../cluster/destroy/hosts-in-use.ts';
-import type { HostFailure } from '../cluster/host-failure.ts';
-import type { ClusterSnapshot } from '../cluster/plan/cluster-snapshot.ts';
-import type { HostPlan } from '../cluster/plan/plan.ts';
-import { closeHostConnections, type HostSnapshot } from '../cluster/read-hosts.ts';
-import { describeLeftOver } from '../cluster/removed-hosts/removed-hosts-plan.ts';
-import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
-import { createOutput, type Output } from '../output/output.ts';
+import { destroyHosts, listRemainingModules } from '../jobs/destroy/destroy.ts';
+import { findEmptyRealservers } from '../jobs/destroy/empty-realservers.ts';
+import type { ClusterSnapshot } from '../judge/plan/cluster-snapshot.ts';
+import type { HostPlan } from '../judge/plan/plan.ts';
+import { describeLeftOver } from '../judge/plan/removed-hosts-plan.ts';
 import {
   type LoadedCluster,
   openCluster,
   type RefreshableSnapshot,
   readCluster,
   refuseUnmanagedSelection,
-} from './context/load-cluster.ts';
+} from '../load/load-cluster.ts';
+import { getRunOutcome, type Outcome, toExitCode } from '../output/exit-code.ts';
+import { createOutput, type Output } from '../output/output.ts';
+import type { HostFailure } from '../reach/host-failure.ts';
+import { closeHostConnections, type HostSnapshot } from '../reach/read-hosts.ts';
+import { planDestroy } from '../steps/clean-host/destroy-host.ts';
+import type { InUseReason } from '../steps/take-out/hosts-in-use.ts';
 import { requireConfirmation } from './context/operator-identity-and-prompt.ts';
-import { listRemovalObstacles, requireHostsUnused } from './context/removal-guards.ts';
 import { runUnderLock } from './context/run-under-lock.ts';
 import { addLockWaitOption, parseLockWait, type SelectionOptions } from './context/shared-options.ts';
 import {
@@ -31,6 +30,7 @@ import {
   requireNoMembers,
   selectHosts,
 } from './destroy-selection.ts';
+import { listRemovalObstacles, requireHostsUnused } from './guards/removal-guards.ts';
 import { formatPlan } from './plan/render.ts';
 
 interface DestroyOptions extends SelectionOptions {

@@ -13,17 +13,17 @@ import {
   matchesEventFilter,
   sortEvents,
 } from '../../model/status/filter-and-sort-events.ts';
-import { toUrgent } from '../cluster/connect-deadline.ts';
-import type { PoolSource } from '../cluster/director-pool.ts';
-import { fetchStoredEvents, followEvents } from '../cluster/event-stream.ts';
-import type { Target } from '../cluster/read-hosts.ts';
+import { type ClusterOptions, openCluster } from '../load/load-cluster.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput, type Output } from '../output/output.ts';
+import { toUrgent } from '../reach/connect-deadline.ts';
+import type { PoolSource } from '../reach/director-pool.ts';
+import { fetchStoredEvents, followEvents } from '../reach/event-stream.ts';
+import type { Target } from '../reach/read-hosts.ts';
 import type { Connect } from '../transport/ssh/connection.ts';
 import { runUntilInterrupted } from './context/interrupt-handler.ts';
-import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
 
 interface EventsOptions extends ClusterOptions {
   readonly follow?: boolean;

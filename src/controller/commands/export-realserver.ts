@@ -5,10 +5,10 @@ import { listUnmanagedRealservers } from '../../model/config/unmanaged-realserve
 import { renderLinuxOwnerScript } from '../host/desired/owner-script-linux.ts';
 import { needsTunnel, renderWindowsOwnerScript } from '../host/desired/owner-script-windows.ts';
 import { buildOwnerSetup } from '../host/desired/owner-setup.ts';
+import { readTopology, type TopologyOptions } from '../load/load-topology.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { readTopology, type TopologyOptions } from './context/load-topology.ts';
 
 interface RealserverOptions extends TopologyOptions {
   readonly os: 'linux' | 'windows';

@@ -9,11 +9,11 @@ import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
 import { formatDnsZone } from '../convert/dns-zone.ts';
 import { formatIpvsadmRules } from '../convert/ipvsadm/format-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
+import { describeFileError, readTopology, type TopologyOptions } from '../load/load-topology.ts';
+import { resolveSecrets } from '../load/resolve-secrets.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { describeFileError, readTopology, type TopologyOptions } from './context/load-topology.ts';
-import { resolveSecrets } from './context/resolve-secrets.ts';
 import { exportRealserverCommand } from './export-realserver.ts';
 import { exportRoutingCommand } from './export-routing/command.ts';
 

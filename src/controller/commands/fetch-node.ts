@@ -1,16 +1,16 @@
 /** `lvsctl fetch-node`: stores the Node binary for directors in the cache. */
 
 import { Argument, Command } from 'commander';
+import { EXIT } from '../output/exit-code.ts';
+import { Failure } from '../output/expected-error.ts';
+import { createOutput, type GlobalOptions } from '../output/output.ts';
 import {
   type Architecture,
   cacheNodeBinary,
   NODE_SHA256,
   NODE_VERSION,
   NodeBinaryError,
-} from '../cluster/release/node-binary.ts';
-import { EXIT } from '../output/exit-code.ts';
-import { Failure } from '../output/expected-error.ts';
-import { createOutput, type GlobalOptions } from '../output/output.ts';
+} from '../release/node-binary.ts';
 import { createYesOption } from './context/yes-option.ts';
 
 const EXAMPLES = `

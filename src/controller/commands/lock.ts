@@ -1,14 +1,14 @@
 /** `lvsctl lock`: shows who holds the cluster lock, and releases the lock of a stuck run. */
 
 import { Command } from 'commander';
-import { withDirectorPool } from '../cluster/director-pool.ts';
-import { type HostFailure, toHostFailure } from '../cluster/host-failure.ts';
-import { breakLock, inspectLock, type LockStatus } from '../cluster/lock.ts';
+import { type ClusterOptions, openCluster } from '../load/load-cluster.ts';
 import { EXIT, type Outcome, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
+import { withDirectorPool } from '../reach/director-pool.ts';
+import { type HostFailure, toHostFailure } from '../reach/host-failure.ts';
+import { breakLock, inspectLock, type LockStatus } from '../reach/lock.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
-import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
 import { createYesOption } from './context/yes-option.ts';
 
 const HELP_TEXT = `

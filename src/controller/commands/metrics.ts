@@ -2,13 +2,13 @@
 import { Command } from 'commander';
 import { isRead } from '../../model/status/director-view.ts';
 import { formatClusterMetrics } from '../../model/status/metrics.ts';
-import { toUrgent } from '../cluster/connect-deadline.ts';
-import { withDirectorPool } from '../cluster/director-pool.ts';
-import { formatWithHints } from '../cluster/host-failure.ts';
+import { type ClusterOptions, openCluster } from '../load/load-cluster.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { type ClusterOptions, openCluster } from './context/load-cluster.ts';
+import { toUrgent } from '../reach/connect-deadline.ts';
+import { withDirectorPool } from '../reach/director-pool.ts';
+import { formatWithHints } from '../reach/host-failure.ts';
 
 const EXAMPLES = `
 Every series has the label \`director\`. lvs_director_up is 0 for a director that does not respond.

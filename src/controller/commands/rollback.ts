@@ -2,22 +2,22 @@
 
 import { Command } from 'commander';
 import { listUnmanagedRealservers } from '../../model/config/unmanaged-realservers.ts';
-import { getEntryLabel } from '../cluster/history/cluster-history.ts';
-import type { HistoryEntry } from '../cluster/history/history-entry.ts';
-import type { RestoredTopology } from '../cluster/history/restore-topology.ts';
+import type { RestoredTopology } from '../jobs/rollback/restore-topology.ts';
 import {
   type ClusterHistory,
   findUnfinishedRollback,
   selectEntry,
   selectRollbackEntry,
-} from '../cluster/history/select-entry.ts';
-import { listClusterChanges } from '../cluster/plan/cluster-changes.ts';
+} from '../jobs/rollback/select-entry.ts';
+import { getEntryLabel } from '../judge/history/cluster-history.ts';
+import { listClusterChanges } from '../judge/plan/cluster-changes.ts';
+import { openCluster } from '../load/load-cluster.ts';
+import { getTopologyPath } from '../load/load-topology.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
+import type { HistoryEntry } from '../reach/records/history-entry.ts';
 import { type ApplyOptions, addApplyOptions, applyCluster } from './apply/command.ts';
-import { openCluster } from './context/load-cluster.ts';
-import { getTopologyPath } from './context/load-topology.ts';
 import { loadHistory, requireEntry, requireEntryLabels, restoreEntry } from './history/load-history.ts';
 import { listUndoneTrials } from './history/render.ts';
 import { formatTime } from './plan/render-cluster.ts';

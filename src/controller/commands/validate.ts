@@ -2,10 +2,10 @@
 
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
+import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOptions } from '../load/load-topology.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
 import { createOutput } from '../output/output.ts';
-import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOptions } from './context/load-topology.ts';
 
 export function validateCommand(): Command {
   return new Command('validate')

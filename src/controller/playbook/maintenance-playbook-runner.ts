@@ -5,10 +5,10 @@
 
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { createHostFailure } from '../cluster/host-failure.ts';
-import { createCompletionRecords, type HostSessions, recordCompletion } from '../cluster/maintenance/host-sessions.ts';
-import type { MaintenanceWork, WorkContext, WorkResult } from '../cluster/maintenance/maintenance-task.ts';
 import type { Groups } from '../inventory/host-pattern.ts';
+import { createCompletionRecords, type HostSessions, recordCompletion } from '../jobs/maintain/host-sessions.ts';
+import type { MaintenanceWork, WorkContext, WorkResult } from '../jobs/maintain/maintenance-task.ts';
+import { createHostFailure } from '../reach/host-failure.ts';
 import type { Playbook, Variables } from './definition/playbook.ts';
 import type { PlayHost } from './run/host-state.ts';
 import type { PlayEvent } from './run/play-events.ts';

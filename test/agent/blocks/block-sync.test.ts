@@ -1,7 +1,7 @@
 /** Tests how blocks travel between directors, and how they end. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { mergeBlocks, REMOVED } from '../../../src/agent/blocks/block-set.ts';
-import { signDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
+import { signDatagram } from '../../../src/agent/runtime/signatures.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerSyncMessage } from '../../../src/agent/wire/peer-message.ts';
 import { parseAddress } from '../../../src/model/address.ts';
 import { parseClientNetwork } from '../../../src/model/config/client-network.ts';

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { type RunScript, TrackedScripts } from '../../../src/agent/failover/tracked-scripts.ts';
+import { TrackedScripts } from '../../../src/agent/failover/tracked-scripts.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import type { RunScript } from '../../../src/agent/runtime/script-runner.ts';
 import type { TrackScriptConfig } from '../../../src/model/config/vrrp-instance.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
+import { TemporarySysctls } from '../../../src/agent/host/temporary-sysctls.ts';
 import { ConnectionResetter } from '../../../src/agent/ipvs/connection-resetter.ts';
 import { createRescheduleSwitch, withConnectionExpiry } from '../../../src/agent/ipvs/expire-connections.ts';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/ipvs/table/desired-table.ts';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
-import { TemporarySysctls } from '../../../src/agent/ipvs/temporary-sysctls.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
 import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import { parseConnectionLine } from '../../../src/model/ipvs-connection.ts';
 import { runThrough, startVirtualClock } from '../../virtual-clock.ts';

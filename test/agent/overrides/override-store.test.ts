@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Override } from '../../../src/agent/ipvs/table/weight-override.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
+import type { Override } from '../../../src/agent/overrides/weight-override.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 

@@ -1,8 +1,8 @@
 /** Tests peer sync between directors: holds, override replication and rejected messages. */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { signDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { hasRelayEnded } from '../../../src/agent/peer-sync/peer-state.ts';
+import { signDatagram } from '../../../src/agent/runtime/signatures.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/agent/wire/peer-message.ts';
 import { parseAddress } from '../../../src/model/address.ts';
 import { ADDRESSES, type Director, Directors, KEY } from './directors-fixture.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { signDatagram, verifyDatagram } from '../../../src/agent/peer-sync/datagram-signature.ts';
 import { PeerSyncKeys } from '../../../src/agent/peer-sync/shared-keys.ts';
+import { signDatagram, verifyDatagram } from '../../../src/agent/runtime/signatures.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { keyText } from './directors-fixture.ts';
 

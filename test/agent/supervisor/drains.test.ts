@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { DirectorAgent } from '../../../src/controller/cluster/director-agent.ts';
-import { type DrainOptions, drain } from '../../../src/controller/cluster/drain/drain.ts';
+import type { DirectorAgent } from '../../../src/controller/reach/director-agent.ts';
+import { HostError } from '../../../src/controller/reach/host-failure.ts';
+import { type DrainOptions, drain } from '../../../src/controller/steps/drain/drain.ts';
 import {
   buildDrainBodies,
   type DrainTarget,
   findDrainObjections,
   resolveDrainTargets,
-} from '../../../src/controller/cluster/drain/drain-plan.ts';
-import { undrain } from '../../../src/controller/cluster/drain/undrain.ts';
-import { HostError } from '../../../src/controller/cluster/host-failure.ts';
+} from '../../../src/controller/steps/drain/drain-plan.ts';
+import { undrain } from '../../../src/controller/steps/drain/undrain.ts';
 import { runThrough, runUntil } from '../../virtual-clock.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 import { startTwoAgents, type VirtualAgent } from '../virtual-agent.ts';

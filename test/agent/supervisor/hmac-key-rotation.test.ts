@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { ROTATIONS_FORMAT } from '../../../src/agent/config/hmac-schema.ts';
 import { validate } from '../../../src/agent/runtime/json-validator.ts';
+import { ROTATIONS_FORMAT } from '../../../src/agent/vrrp/files/hmac-schema.ts';
 import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts';
 import { runUntil } from '../../virtual-clock.ts';
 import { storedConfig } from '../stored-config-fixture.ts';

@@ -9,9 +9,9 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
-import type { DesiredService } from '../../../src/agent/ipvs/table/desired-table.ts';
 import type { TableReconciler as Reconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { collectWithoutHelpers } from '../../../src/agent/runtime/v8-tuning.ts';
+import type { DesiredService } from '../../../src/agent/table/desired-table.ts';
 import { createRuntime } from '../../agent/runtime-fixture.ts';
 import { waitUntil } from '../../wait.ts';
 import { getDirectorFiles, readTreeUsage, startSupervisor, startVrrp, stopProcess } from '../director/processes.ts';
@@ -20,7 +20,9 @@ import { buildStoredConfig, DIP } from '../director/topology.ts';
 import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 import type { AgentResults, BigService, IpvsRound, Timing } from './results.ts';
 
-const { buildDesiredTable } = await import(getSubjectPath('src/agent/ipvs/table/desired-table.ts'));
+const { buildDesiredTable } = await import(
+  getSubjectPath('src/agent/table/desired-table.ts', 'src/agent/ipvs/table/desired-table.ts')
+);
 const { TableReconciler } = await import(getSubjectPath('src/agent/ipvs/table-reconciler.ts'));
 const { openIpvs } = await import(getSubjectPath('src/agent/kernel/netlink-ipvs.ts'));
 const { loadRawio } = await import(getSubjectPath('src/agent/kernel/rawio.ts'));

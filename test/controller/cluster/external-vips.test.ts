@@ -1,18 +1,18 @@
 /** Tests how the verification, maintenance and the plan treat VIPs that something else holds. */
 import { describe, expect, it } from 'vitest';
-import { findInUseReasons } from '../../../src/controller/cluster/destroy/hosts-in-use.ts';
 import {
   previewBatches,
   selectMaintenanceHosts,
   sortForMaintenance,
-} from '../../../src/controller/cluster/maintenance/batches.ts';
-import { findExternalVipRisks } from '../../../src/controller/cluster/maintenance/external-vip-holders.ts';
-import { listClusterChanges } from '../../../src/controller/cluster/plan/cluster-changes.ts';
-import { findRegressions } from '../../../src/controller/cluster/verify/regressions.ts';
-import { verifyState } from '../../../src/controller/cluster/verify/state-verification.ts';
-import { judgeVerification } from '../../../src/controller/cluster/verify/verdict.ts';
+} from '../../../src/controller/jobs/maintain/batches.ts';
+import { listClusterChanges } from '../../../src/controller/judge/plan/cluster-changes.ts';
+import { findRegressions } from '../../../src/controller/judge/verify/regressions.ts';
+import { verifyState } from '../../../src/controller/judge/verify/state-verification.ts';
+import { judgeVerification } from '../../../src/controller/judge/verify/verdict.ts';
+import { findExternalVipRisks } from '../../../src/controller/steps/take-out/external-vip-holders.ts';
+import { findInUseReasons } from '../../../src/controller/steps/take-out/hosts-in-use.ts';
 import { agentState } from '../host/facts/agent-state-fixture.ts';
-import { loadConfig, NOT_FOUND, SHOP, view } from './verify/director-views.ts';
+import { loadConfig, NOT_FOUND, SHOP, view } from '../judge/verify/director-views.ts';
 
 const VIP = '10.77.1.100';
 const GATEWAY = '10.77.1.1';

@@ -2,10 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planPathProbes } from '../../../src/agent/checks/health/path-probe-plan.ts';
-import { listRelayMarkRules } from '../../../src/agent/ipvs/table/failover-connection-relay.ts';
-import { listConnectionCaveats } from '../../../src/controller/cluster/failover/connection-caveats.ts';
-import { listPathWarnings } from '../../../src/controller/cluster/plan/path-warnings.ts';
-import { listTrafficWarnings } from '../../../src/controller/cluster/plan/traffic-warnings.ts';
+import { listRelayMarkRules } from '../../../src/agent/table/failover-connection-relay.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
 import { establishedFact } from '../../../src/controller/host/facts/established-connections.ts';
 import { parseIptablesNat } from '../../../src/controller/host/facts/iptables-nat-rules.ts';
@@ -13,6 +10,9 @@ import { parseIptablesFilter } from '../../../src/controller/host/facts/iptables
 import { findCapture } from '../../../src/controller/host/operations/captured-traffic.ts';
 import { assessFilter } from '../../../src/controller/host/operations/firewall/assess-traffic.ts';
 import { formatAcceptRule } from '../../../src/controller/host/operations/firewall/rule-text.ts';
+import { listPathWarnings } from '../../../src/controller/judge/plan/path-warnings.ts';
+import { listTrafficWarnings } from '../../../src/controller/judge/plan/traffic-warnings.ts';
+import { listConnectionCaveats } from '../../../src/controller/steps/failover/connection-caveats.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 import { freshFacts } from '../host/operations/host-facts-fixture.ts';
 

@@ -1,19 +1,19 @@
 /** Tests what the commands and views make of a replica, a standby and an agent that knows neither. */
 import { describe, expect, it } from 'vitest';
-import { findDrainObjections, resolveDrainTargets } from '../../../src/controller/cluster/drain/drain-plan.ts';
+import { exportKeepalived } from '../../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import {
   previewBatches,
   selectMaintenanceHosts,
   sortForMaintenance,
-} from '../../../src/controller/cluster/maintenance/batches.ts';
-import { findHostProblem, toHealthSubject } from '../../../src/controller/cluster/maintenance/host-health.ts';
-import { findDirectorProblem } from '../../../src/controller/cluster/verify/select-findings.ts';
-import { verifyServices } from '../../../src/controller/cluster/verify/service-state.ts';
-import { exportKeepalived } from '../../../src/controller/convert/keepalived/export/export-keepalived.ts';
+} from '../../../src/controller/jobs/maintain/batches.ts';
+import { findHostProblem, toHealthSubject } from '../../../src/controller/jobs/maintain/host-health.ts';
+import { findDirectorProblem } from '../../../src/controller/judge/verify/select-findings.ts';
+import { verifyServices } from '../../../src/controller/judge/verify/service-state.ts';
+import { findDrainObjections, resolveDrainTargets } from '../../../src/controller/steps/drain/drain-plan.ts';
 import { getRealserverHealth, getServiceHealth } from '../../../src/controller/tui/data/health-labels.ts';
 import { CAPABILITIES } from '../../../src/model/status/capabilities.ts';
 import { buildFailingCheckRows } from '../../../src/model/status/failing-checks.ts';
-import { loadConfig, NOT_FOUND, SHOP, view } from './verify/director-views.ts';
+import { loadConfig, NOT_FOUND, SHOP, view } from '../judge/verify/director-views.ts';
 
 const withRole = loadConfig(SHOP.replace('/index.html }]', '/primary, role: true }], on_fail: { action: reset }'));
 const withStandby = loadConfig(SHOP.replace('[web1, web2]', '[web1, { name: web2, standby: true }]'));

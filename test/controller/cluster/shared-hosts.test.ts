@@ -1,10 +1,10 @@
 /** Tests simulated realservers that two clusters use, or that had settings before the first apply. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
-import { destroyHosts } from '../../../src/controller/cluster/destroy/destroy.ts';
-import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
 import { MANAGED_PATHS } from '../../../src/controller/host/desired/managed-file.ts';
+import { applyHosts } from '../../../src/controller/jobs/apply/apply.ts';
+import { destroyHosts } from '../../../src/controller/jobs/destroy/destroy.ts';
+import { planHosts } from '../../../src/controller/judge/plan/plan.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { SimulatedCluster, withFakeRelease } from './simulated-cluster.ts';
 

@@ -1,16 +1,16 @@
 /** A cluster of four simulated hosts that is read, planned and applied in the same way as by the commands. */
 
-import { applyHosts } from '../../../src/controller/cluster/apply/apply.ts';
-import { ApplyVerifier } from '../../../src/controller/cluster/apply/apply-verifier.ts';
-import type { HostRun, Run } from '../../../src/controller/cluster/apply/execute-host-commands.ts';
-import { chooseExchangeKey } from '../../../src/controller/cluster/plan/choose-peer-sync-key.ts';
-import { findPins } from '../../../src/controller/cluster/plan/incompatible-vrrp.ts';
-import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/cluster/plan/plan.ts';
-import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/controller/cluster/read-hosts.ts';
-import type { ReleaseBuilder } from '../../../src/controller/cluster/release/build-agent-release.ts';
-import type { ClusterAccess } from '../../../src/controller/cluster/verify/verify-cluster.ts';
 import { serializeConfigForHash } from '../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
+import { applyHosts } from '../../../src/controller/jobs/apply/apply.ts';
+import { ApplyVerifier } from '../../../src/controller/jobs/apply/apply-verifier.ts';
+import { chooseExchangeKey } from '../../../src/controller/judge/plan/choose-peer-sync-key.ts';
+import { findPins } from '../../../src/controller/judge/plan/incompatible-vrrp.ts';
+import { type ClusterContext, chooseGeneration, planHosts } from '../../../src/controller/judge/plan/plan.ts';
+import type { ClusterAccess } from '../../../src/controller/judge/verify/verify-cluster.ts';
+import { buildReadSteps, type HostSnapshot, parseHostFacts } from '../../../src/controller/reach/read-hosts.ts';
+import type { ReleaseBuilder } from '../../../src/controller/release/build-agent-release.ts';
+import type { HostRun, Run } from '../../../src/controller/steps/run/run.ts';
 import { withSystem } from '../../../src/controller/system.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import { digest } from '../host/operations/host-facts-fixture.ts';

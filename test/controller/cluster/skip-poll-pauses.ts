@@ -1,5 +1,5 @@
 import { onTestFinished, vi } from 'vitest';
-import { SYSTEM_POLL_CLOCK } from '../../../src/controller/cluster/poll-clock.ts';
+import { SYSTEM_POLL_CLOCK } from '../../../src/controller/reach/poll-clock.ts';
 
 /** Until the test ends, a pause between two polls of the controller only moves its clock on. */
 export function skipPollPauses() {

@@ -1,10 +1,10 @@
 /** Tests that the plan, the clean-up and a rollback leave an unmanaged realserver to its owner. */
 import { describe, expect, it } from 'vitest';
-import { restoreTopology } from '../../../src/controller/cluster/history/restore-topology.ts';
-import { listClusterChanges } from '../../../src/controller/cluster/plan/cluster-changes.ts';
-import { findRemovedHosts } from '../../../src/controller/cluster/removed-hosts/removed-host-records.ts';
+import { restoreTopology } from '../../../src/controller/jobs/rollback/restore-topology.ts';
+import { listClusterChanges } from '../../../src/controller/judge/plan/cluster-changes.ts';
+import { findRemovedHosts } from '../../../src/controller/judge/plan/removed-host-records.ts';
+import { loadConfig, SHOP } from '../judge/verify/director-views.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
-import { loadConfig, SHOP } from './verify/director-views.ts';
 
 const withKeys = (keys) => SHOP.replace('10.77.1.22 }', `10.77.1.22, ${keys} }`);
 const UNMANAGED = withKeys('managed: false');

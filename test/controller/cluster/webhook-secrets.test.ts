@@ -1,11 +1,11 @@
 /** Tests that no output of the controller has the secret part of the webhook's URL or of the proxy's URL. */
 import { describe, expect, it } from 'vitest';
-import { formatSupportBundle } from '../../../src/controller/cluster/doctor/support-bundle.ts';
-import { createRedactor } from '../../../src/controller/cluster/find-secrets.ts';
-import { maskTopology, reconstructTopology } from '../../../src/controller/cluster/history/topology-text.ts';
-import { listClusterChanges } from '../../../src/controller/cluster/plan/cluster-changes.ts';
-import { diffAgentConfig } from '../../../src/controller/cluster/plan/config-diff.ts';
 import { serializeAgentConfig } from '../../../src/controller/host/desired/agent-config.ts';
+import { formatSupportBundle } from '../../../src/controller/jobs/doctor/support-bundle.ts';
+import { listClusterChanges } from '../../../src/controller/judge/plan/cluster-changes.ts';
+import { diffAgentConfig } from '../../../src/controller/judge/plan/config-diff.ts';
+import { createRedactor } from '../../../src/controller/reach/records/find-secrets.ts';
+import { maskTopology, reconstructTopology } from '../../../src/controller/reach/records/topology-text.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 
 const BASE = 'cluster: a\ndirectors: { lb1: { dip: { eth1: 10.0.0.1 } } }\n';

@@ -3,9 +3,9 @@
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { ApplyPhase } from '../../../src/controller/cluster/apply/phases.ts';
-import { applyPhase, listPhaseChanges } from '../../../src/controller/cluster/apply/phases.ts';
-import { planHosts } from '../../../src/controller/cluster/plan/plan.ts';
+import type { ApplyPhase } from '../../../src/controller/jobs/apply/phases.ts';
+import { applyPhase, listPhaseChanges } from '../../../src/controller/jobs/apply/phases.ts';
+import { planHosts } from '../../../src/controller/judge/plan/plan.ts';
 import type { Task } from '../../../src/controller/playbook/definition/playbook.ts';
 import { DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';

@@ -12,8 +12,8 @@ import type { Model } from '../../../src/controller/tui/state/screen-model.ts';
 import { Store } from '../../../src/controller/tui/state/store.ts';
 import { createUiState, DEFAULT_PREFERENCES, type Preferences } from '../../../src/controller/tui/state/ui-state.ts';
 import type { AgentState, DestinationState, ServiceState } from '../../../src/model/status/agent-state.ts';
-import { loadConfig } from '../cluster/verify/director-views.ts';
 import { agentState, instanceState } from '../host/facts/agent-state-fixture.ts';
+import { loadConfig } from '../judge/verify/director-views.ts';
 
 export interface Size {
   readonly services: number;

@@ -1,7 +1,7 @@
 /** Values that differ between directors: loading, selection, validation and the way back to topology keys. */
 import { describe, expect, it } from 'vitest';
-import { reconstructTopology } from '../../../src/controller/cluster/history/topology-text.ts';
-import { resolveSecrets } from '../../../src/controller/commands/context/resolve-secrets.ts';
+import { resolveSecrets } from '../../../src/controller/load/resolve-secrets.ts';
+import { reconstructTopology } from '../../../src/controller/reach/records/topology-text.ts';
 import { configSchema } from '../../../src/model/config/config.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { selectDirectorConfig } from '../../../src/model/config/per-director.ts';

@@ -1,7 +1,7 @@
 /** Returns the alarms of `status` for a topology that is empty, so that only the directors' reports count. */
-import { listAlarms } from '../../../src/controller/cluster/verify/select-findings.ts';
-import { verifyState } from '../../../src/controller/cluster/verify/state-verification.ts';
-import { loadConfig } from '../../controller/cluster/verify/director-views.ts';
+import { listAlarms } from '../../../src/controller/judge/verify/select-findings.ts';
+import { verifyState } from '../../../src/controller/judge/verify/state-verification.ts';
+import { loadConfig } from '../../controller/judge/verify/director-views.ts';
 
 const config = { ...loadConfig(), instances: [], services: [] };
 

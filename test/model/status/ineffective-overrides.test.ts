@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { filterByServices } from '../../../src/controller/commands/status/render.ts';
 import { findIneffectiveOverrides } from '../../../src/model/status/ineffective-overrides.ts';
-import { buildDrainState } from '../../controller/cluster/drain/drain-state.ts';
+import { buildDrainState } from '../../controller/steps/drain/drain-state.ts';
 
 const TABLE = { http: { web1: { weight: 0 } }, mail: { web2: { weight: 0 } } };
 const drain = (realserver: string, service: string | null = null) => {

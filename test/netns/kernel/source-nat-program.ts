@@ -4,10 +4,10 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { listFwmarkRules } from '../../../src/agent/ipvs/table/fwmark-rules.ts';
-import { listSourceNatRules } from '../../../src/agent/ipvs/table/source-nat-rules.ts';
 import { ListedRules } from '../../../src/agent/kernel/listed-rules.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
+import { listFwmarkRules } from '../../../src/agent/table/fwmark-rules.ts';
+import { listSourceNatRules } from '../../../src/agent/table/source-nat-rules.ts';
 import { REMOVE_AGENT_RULES_SCRIPT } from '../../../src/controller/host/operations/agent-removal.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 import { waitUntil } from '../../wait.ts';

@@ -79,3 +79,15 @@ function describeFailure(eligible: readonly ServiceMember[], members: readonly S
   const denied = normal.some(hasRole) ? undefined : normal.find(({ roleError }) => roleError !== undefined);
   return denied === undefined ? null : `${denied.name} does not have the role: ${denied.roleError}`;
 }
+
+/** What the decisions know about the health checks. Times are monotonic. */
+export interface ChecksView {
+  readonly awaitsFirstResults: boolean;
+  /** Whether there are checks, and none of them passes. */
+  readonly failsAll: boolean;
+  /** How long the next start or deadline of a probe is past. */
+  readonly overdueMs: number;
+  readonly getRating: (service: string) => ServiceRating;
+  /** Whether a service that has no quorum during a trial would have it with the confirmed configuration. */
+  readonly wouldServeIfUndone: (service: string) => boolean;
+}

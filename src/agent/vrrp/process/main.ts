@@ -2,12 +2,12 @@
 
 import { dirname, join } from 'node:path';
 import { WAIT_FOR_PEERS_MS } from '../../../model/config/peer-sync-settings.ts';
-import { readHmacState } from '../../config/hmac-state-file.ts';
-import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../../config/joining-file.ts';
-import { readVrrpConfig } from '../../config/vrrp-config-file.ts';
 import type { ServiceManager } from '../../kernel/systemd-notify.ts';
 import type { FileSystem } from '../../runtime/json-file.ts';
 import { readStateFile } from '../../runtime/state-file.ts';
+import { readHmacState } from '../files/hmac-state-file.ts';
+import { JOINING_FILE, JOINING_FORMAT, toJoinHold } from '../files/joining-file.ts';
+import { readVrrpConfig } from '../files/vrrp-config-file.ts';
 import { type LoopDependencies, VrrpLoop } from './event-loop.ts';
 import { RecordingControl } from './event-recording-control.ts';
 import type { SupervisorNotification } from './execute-state-machine-actions.ts';

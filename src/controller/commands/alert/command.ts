@@ -1,11 +1,11 @@
 /** `lvsctl alert test`: makes each director send a test alert, and prints what the servers answered. */
 import { Command } from 'commander';
-import { toUrgent } from '../../cluster/connect-deadline.ts';
-import { withDirectorPool } from '../../cluster/director-pool.ts';
+import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
+import { toUrgent } from '../../reach/connect-deadline.ts';
+import { withDirectorPool } from '../../reach/director-pool.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { printResults } from './render.ts';
 import { type DirectorResult, testDirector } from './test-director.ts';

@@ -1,9 +1,9 @@
 /** Asks the agent on one director to send a test alert. */
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import { type AlertTestResult, alertTestReport } from '../../../model/status/alert-test.ts';
-import { createHostFailure, HostError, type HostFailure } from '../../cluster/host-failure.ts';
-import { AgentFailure } from '../../transport/agent-client/agent-failure.ts';
-import { createAgentClient, createDialer, parseErrorResponse } from '../../transport/agent-client/client.ts';
+import { AgentFailure } from '../../reach/agent-client/agent-failure.ts';
+import { createAgentClient, createDialer, parseErrorResponse } from '../../reach/agent-client/client.ts';
+import { createHostFailure, HostError, type HostFailure } from '../../reach/host-failure.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 
 export interface DirectorResult {

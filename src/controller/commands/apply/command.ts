@@ -1,30 +1,28 @@
 /** `lvsctl apply`: shows the plan, asks for confirmation, and applies it. */
 
 import { Command } from 'commander';
-import { applyHosts } from '../../cluster/apply/apply.ts';
-import { type ApplyVerification, ApplyVerifier } from '../../cluster/apply/apply-verifier.ts';
-import { summarizeDirectors } from '../../cluster/apply/director-summary.ts';
-import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
-import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../cluster/apply/unavailable-directors.ts';
-import { type HistoryRequest, withHistory } from '../../cluster/history/record-history.ts';
-import { nameApplyRun } from '../../cluster/host-change-log.ts';
-import { removeStaleLocks } from '../../cluster/lock.ts';
-import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
-import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
-import type { SavedPlan } from '../../cluster/plan/saved-plan.ts';
-import { listHungDirectors } from '../../cluster/read-director.ts';
-import { closeHostConnections, listConnections } from '../../cluster/read-hosts.ts';
-import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
+import { applyHosts } from '../../jobs/apply/apply.ts';
+import { type ApplyVerification, ApplyVerifier } from '../../jobs/apply/apply-verifier.ts';
+import { summarizeDirectors } from '../../jobs/apply/director-summary.ts';
+import { findAbsentDirectors, isApplyBlocked, needsPartialFlag } from '../../jobs/apply/unavailable-directors.ts';
+import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
+import { type HostPlan, planHosts } from '../../judge/plan/plan.ts';
+import type { SavedPlan } from '../../judge/plan/saved-plan.ts';
+import type { ClusterAccess } from '../../judge/verify/verify-cluster.ts';
+import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from '../../load/load-cluster.ts';
 import { EXIT, getRunOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';
+import { nameApplyRun } from '../../reach/host-change-log.ts';
+import { removeStaleLocks } from '../../reach/lock.ts';
+import { listHungDirectors } from '../../reach/read-director.ts';
+import { closeHostConnections, listConnections } from '../../reach/read-hosts.ts';
+import { type HistoryRequest, withHistory } from '../../steps/run/record-history.ts';
+import type { HostRun, Run } from '../../steps/run/run.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
-import { requireNoNewerAgent } from '../context/downgrade-guard.ts';
 import { createHistoryRequest } from '../context/history-request.ts';
-import { type LoadedCluster, openCluster, type RefreshableSnapshot, readCluster } from '../context/load-cluster.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
-import { requireRemovalsAllowed } from '../context/removal-guards.ts';
 import { type LockedRunOptions, runUnderLock } from '../context/run-under-lock.ts';
 import {
   addLimitOptions,
@@ -35,6 +33,8 @@ import {
   type SelectionOptions,
 } from '../context/shared-options.ts';
 import { printVerification, withMoreConnections } from '../context/verification.ts';
+import { requireNoNewerAgent } from '../guards/downgrade-guard.ts';
+import { requireRemovalsAllowed } from '../guards/removal-guards.ts';
 import { getPlanOutcome, printPlanProblems } from '../plan/command.ts';
 import { describePlan, type PlanDetails } from '../plan/describe-plan.ts';
 import { readSavedPlan, requireCurrentPlan, requireUnchangedPlan } from '../plan/plan-file.ts';

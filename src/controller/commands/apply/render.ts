@@ -3,14 +3,13 @@
  * BACKUP, and how to resume.
  */
 
-import type { RunOutcome } from '../../cluster/apply/apply.ts';
-import { type ApplyVerification, describeRefusal } from '../../cluster/apply/apply-verifier.ts';
-import type { DirectorSummary } from '../../cluster/apply/director-summary.ts';
-import type { HostRun } from '../../cluster/apply/execute-host-commands.ts';
-import { findAbsentDirectors } from '../../cluster/apply/unavailable-directors.ts';
-import type { HostPlan } from '../../cluster/plan/plan.ts';
 import { listHeldInstances } from '../../host/operations/vrrp-holds.ts';
+import { type ApplyVerification, describeRefusal } from '../../jobs/apply/apply-verifier.ts';
+import type { DirectorSummary } from '../../jobs/apply/director-summary.ts';
+import { findAbsentDirectors } from '../../jobs/apply/unavailable-directors.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import type { HostRecap } from '../../output/play-recap.ts';
+import type { HostRun, RunOutcome } from '../../steps/run/run.ts';
 
 /** Formats the hint for an apply that is blocked only by unavailable directors and could run with `--partial`. */
 export function formatPartialHint(plans: readonly HostPlan[]): string {

@@ -4,11 +4,11 @@
  * handshakes of clients are read for all services.
  */
 import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
-import type { ApplyVerification } from '../../cluster/apply/apply-verifier.ts';
-import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
-import { listConnections } from '../../cluster/read-hosts.ts';
-import { verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
-import type { LoadedCluster } from '../context/load-cluster.ts';
+import type { ApplyVerification } from '../../jobs/apply/apply-verifier.ts';
+import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
+import { verifyOutcome } from '../../judge/verify/verify-cluster.ts';
+import type { LoadedCluster } from '../../load/load-cluster.ts';
+import { listConnections } from '../../reach/read-hosts.ts';
 import { withMoreConnections } from '../context/verification.ts';
 
 export function verifyUnchangedCluster(

@@ -2,14 +2,14 @@
 import { Command } from 'commander';
 import { containsNetwork, formatClientNetwork, parseClientNetwork } from '../../../model/config/client-network.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
-import { unblockClients } from '../../cluster/block/block-clients.ts';
+import { unblockClients } from '../../jobs/block/block-clients.ts';
+import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { withDirectorAgents } from '../context/director-session.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';

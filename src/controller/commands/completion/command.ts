@@ -1,7 +1,7 @@
 /** `lvsctl completion`: prints a short shell script that calls lvsctl to get completion candidates. */
 import { Argument, Command } from 'commander';
+import { loadTopologyFile } from '../../load/load-topology.ts';
 import { createOutput, type GlobalOptions } from '../../output/output.ts';
-import { loadTopologyFile } from '../context/load-topology.ts';
 import { findCompletions, type TopologyNames } from './candidates.ts';
 
 const SCRIPTS = {

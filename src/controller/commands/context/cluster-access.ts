@@ -1,7 +1,7 @@
 /** Gives a cluster verification the connections that it needs, for commands that are connected only to directors. */
-import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
+import type { WithAccess } from '../../jobs/maintain/maintenance-verifier.ts';
+import type { LoadedCluster } from '../../load/load-cluster.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
-import type { LoadedCluster } from './load-cluster.ts';
 import { withMoreConnections } from './verification.ts';
 
 /** @param getDirectors - returns the connections to the directors that are open at the time of a verification */

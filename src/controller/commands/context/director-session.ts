@@ -6,25 +6,25 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findReadState, listReadStates } from '../../../model/status/director-view.ts';
-import { toUrgent } from '../../cluster/connect-deadline.ts';
-import type { DirectorAgent } from '../../cluster/director-agent.ts';
-import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
-import { withDirectorPool } from '../../cluster/director-pool.ts';
+import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
+import type { WithAccess } from '../../jobs/maintain/maintenance-verifier.ts';
+import { type ClusterOptions, type LoadedCluster, openCluster } from '../../load/load-cluster.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { toUrgent } from '../../reach/connect-deadline.ts';
+import type { DirectorAgent } from '../../reach/director-agent.ts';
+import type { DirectorFailure } from '../../reach/director-broadcast.ts';
+import { withDirectorPool } from '../../reach/director-pool.ts';
 import {
   collectObjections,
   type DrainTarget,
   resolveDrainTargets,
   UnknownNamesError,
-} from '../../cluster/drain/drain-plan.ts';
-import { createRealserverOpener, type OpenRealserver } from '../../cluster/drain/realserver-sockets.ts';
-import { findFormerRealservers } from '../../cluster/drain/removed-realservers.ts';
-import { findMisnamedDrains } from '../../cluster/drain/unapplied-topology.ts';
-import type { WithAccess } from '../../cluster/maintenance/maintenance-verifier.ts';
-import { EMPTY_PATTERN_MESSAGE, isEmptyPattern } from '../../inventory/host-pattern.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/expected-error.ts';
+} from '../../steps/drain/drain-plan.ts';
+import { createRealserverOpener, type OpenRealserver } from '../../steps/drain/realserver-sockets.ts';
+import { findFormerRealservers } from '../../steps/drain/removed-realservers.ts';
+import { findMisnamedDrains } from '../../steps/drain/unapplied-topology.ts';
 import { createClusterAccess } from './cluster-access.ts';
-import { type ClusterOptions, type LoadedCluster, openCluster } from './load-cluster.ts';
 
 export interface DirectorAgents {
   readonly config: Config;

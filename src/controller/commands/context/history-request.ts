@@ -1,8 +1,9 @@
 /** Describes a run for the history on the directors. */
-import type { HistoryRequest } from '../../cluster/history/record-history.ts';
+
+import type { LoadedCluster } from '../../load/load-cluster.ts';
 import type { Output } from '../../output/output.ts';
+import type { HistoryRequest } from '../../steps/run/record-history.ts';
 import { getVersion } from '../version.ts';
-import type { LoadedCluster } from './load-cluster.ts';
 import { getOperatorId } from './operator-identity-and-prompt.ts';
 import type { SelectionOptions } from './shared-options.ts';
 

@@ -1,10 +1,10 @@
 /** Converts a failure to acquire the cluster lock into an exit code and a message. */
 
-import type { DirectorPool } from '../../cluster/director-pool.ts';
-import type { LockHolder, LockOptions } from '../../cluster/lock.ts';
-import { LockHeldError } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
+import type { DirectorPool } from '../../reach/director-pool.ts';
+import type { LockHolder, LockOptions } from '../../reach/lock.ts';
+import { LockHeldError } from '../../reach/lock.ts';
 
 /** Takes the cluster lock until the pool is closed. `signal` interrupts the wait for it. */
 export function lockDirectors(

@@ -5,11 +5,11 @@
 
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
-import type { LockHolder } from '../../cluster/lock.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
 import { canPrompt, confirm } from '../../output/prompt.ts';
+import type { LockHolder } from '../../reach/lock.ts';
 import { getSystem } from '../../system.ts';
 
 /** Returns `user@host`. */

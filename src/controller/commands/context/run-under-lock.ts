@@ -1,19 +1,19 @@
 /** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
 
 import type { Config } from '../../../model/config/config.ts';
-import type { HostRun, Run } from '../../cluster/apply/execute-host-commands.ts';
-import { undoAbandonedTrials } from '../../cluster/apply/trials.ts';
-import { rethrowOwnerConflict } from '../../cluster/cluster-ownership.ts';
-import { createRedactor } from '../../cluster/find-secrets.ts';
-import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
-import { acquireLock, type Lock } from '../../cluster/lock.ts';
-import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
-import type { ClusterContext } from '../../cluster/plan/plan.ts';
-import type { RunEvent } from '../../cluster/progress-event.ts';
-import { type HostSnapshot, rereadHosts } from '../../cluster/read-hosts.ts';
-import { openRunHistory, type RunHistoryWriter } from '../../cluster/run-history.ts';
+import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
+import type { ClusterContext } from '../../judge/plan/plan.ts';
 import type { Output } from '../../output/output.ts';
 import { createProgress, type LiveProgressFactory } from '../../output/progress.ts';
+import { rethrowOwnerConflict } from '../../reach/cluster-ownership.ts';
+import { type HostFailure, toHostFailure } from '../../reach/host-failure.ts';
+import { acquireLock, type Lock } from '../../reach/lock.ts';
+import { type HostSnapshot, rereadHosts } from '../../reach/read-hosts.ts';
+import { createRedactor } from '../../reach/records/find-secrets.ts';
+import type { RunEvent } from '../../steps/run/progress-event.ts';
+import type { HostRun, Run } from '../../steps/run/run.ts';
+import { openRunHistory, type RunHistoryWriter } from '../../steps/run/run-history.ts';
+import { undoAbandonedTrials } from '../../steps/update-directors/trials.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import { handleInterrupts, type Interrupt } from './interrupt-handler.ts';
 import { toLockFailure } from './lock-failure.ts';

@@ -2,10 +2,10 @@
 
 import { type Command, Option } from 'commander';
 import { parseDuration } from '../../../model/config/duration.ts';
+import type { ClusterOptions, LoadedCluster } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
-import type { ClusterOptions, LoadedCluster } from './load-cluster.ts';
 
 export interface SelectionOptions extends ClusterOptions {
   /** The value of --service: the name of the only service to change. */

@@ -4,7 +4,15 @@
  */
 
 import { Command, Option } from 'commander';
-import { type DrainResult, drain } from '../../cluster/drain/drain.ts';
+import { formatInventoryArguments } from '../../load/inventory-options.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import { createProgress, isLive } from '../../output/progress.ts';
+import { throttleProgress } from '../../output/progress-throttle.ts';
+import { type DrainResult, drain } from '../../steps/drain/drain.ts';
 import {
   buildDrainBodies,
   findDrainObjections,
@@ -12,17 +20,9 @@ import {
   getDrainTimeout,
   TIMEOUT_ACTIONS,
   type TimeoutAction,
-} from '../../cluster/drain/drain-plan.ts';
-import { finishCommand } from '../../output/command-result.ts';
-import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/expected-error.ts';
-import { createOutput, type Output } from '../../output/output.ts';
-import { createProgress, isLive } from '../../output/progress.ts';
-import { throttleProgress } from '../../output/progress-throttle.ts';
+} from '../../steps/drain/drain-plan.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
-import { formatInventoryArguments } from '../context/inventory-options.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { parseDurationOption } from '../context/timed-change-options.ts';

@@ -2,14 +2,14 @@
 
 import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
-import type { DirectorFailure } from '../../cluster/director-broadcast.ts';
-import type { DrainResult, RealserverDrainResult } from '../../cluster/drain/drain.ts';
-import { formatClients } from '../../cluster/drain/drain-messages.ts';
-import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
-import { formatRemaining } from '../../cluster/drain/progress.ts';
-import type { RealserverUndrainResult, UndrainResult } from '../../cluster/drain/undrain.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
+import type { DirectorFailure } from '../../reach/director-broadcast.ts';
+import type { DrainResult, RealserverDrainResult } from '../../steps/drain/drain.ts';
+import { formatClients } from '../../steps/drain/drain-messages.ts';
+import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
+import { formatRemaining } from '../../steps/drain/progress.ts';
+import type { RealserverUndrainResult, UndrainResult } from '../../steps/drain/undrain.ts';
 import { quote } from '../../transport/shell/quote.ts';
 
 /**

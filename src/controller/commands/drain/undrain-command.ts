@@ -1,14 +1,14 @@
 /** `lvsctl undrain`: restores the weight of drained realservers on every director. */
 
 import { Command } from 'commander';
-import { classifyUndrainTargets } from '../../cluster/drain/drain-plan.ts';
-import { undrain } from '../../cluster/drain/undrain.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
+import { classifyUndrainTargets } from '../../steps/drain/drain-plan.ts';
+import { undrain } from '../../steps/drain/undrain.ts';
 import { withDirectors } from '../context/director-session.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { buildUndrainDocument, listDirectorProblems, printUndrainResult } from './render.ts';

@@ -8,11 +8,11 @@ import type { BgpConfig, BgpPeerConfig } from '../../../model/config/schema/bgp.
 import { renderBirdDirector, renderBirdRouter } from '../../convert/routing/bird-lines.ts';
 import { renderFrrDirector, renderFrrRouter } from '../../convert/routing/frr-lines.ts';
 import { selectDirectorRouting, selectRouterRouting } from '../../convert/routing/routing-subject.ts';
+import { readTopology, type TopologyOptions } from '../../load/load-topology.ts';
+import { resolvePeerPassword } from '../../load/resolve-secrets.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
-import { readTopology, type TopologyOptions } from '../context/load-topology.ts';
-import { resolvePeerPassword } from '../context/resolve-secrets.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 
 interface RoutingOptions extends TopologyOptions, SessionOptions {

@@ -6,9 +6,20 @@
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import { parseDuration } from '../../../model/config/duration.ts';
-import type { DirectorAgent } from '../../cluster/director-agent.ts';
-import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
+import type { ClusterAccess } from '../../judge/verify/verify-cluster.ts';
+import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
+import { finishCommand } from '../../output/command-result.ts';
+import { EXIT, toExitCode } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import { createProgress, isLive } from '../../output/progress.ts';
+import { throttleProgress } from '../../output/progress-throttle.ts';
+import { canPrompt, confirm } from '../../output/prompt.ts';
+import type { DirectorAgent } from '../../reach/director-agent.ts';
+import { type DirectorPool, withDirectorPool } from '../../reach/director-pool.ts';
+import { type HostFailure, toHostFailure } from '../../reach/host-failure.ts';
+import { formatConnectionCount } from '../../steps/drain/drain-messages.ts';
+import type { FailoverMove } from '../../steps/failover/failover-move.ts';
 import {
   type FailoverPlan,
   FailoverRefusedError,
@@ -17,23 +28,13 @@ import {
   selectGroups,
   UnfitTargetError,
   validateFailoverRequest,
-} from '../../cluster/failover/failover-plan.ts';
-import { formatConnectionCount, type HandOverResult } from '../../cluster/failover/hand-over-result.ts';
-import { findTakenRoles, listPreemptionWarnings } from '../../cluster/failover/taken-roles.ts';
-import { handOverWithTest } from '../../cluster/failover/tested-hand-over.ts';
-import { requireWorkingPaths, verifyFailover } from '../../cluster/failover/verify-failover.ts';
-import { type HostFailure, toHostFailure } from '../../cluster/host-failure.ts';
-import type { ClusterAccess } from '../../cluster/verify/verify-cluster.ts';
-import { finishCommand } from '../../output/command-result.ts';
-import { EXIT, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/expected-error.ts';
-import { createOutput, type Output } from '../../output/output.ts';
-import { createProgress, isLive } from '../../output/progress.ts';
-import { throttleProgress } from '../../output/progress-throttle.ts';
-import { canPrompt, confirm } from '../../output/prompt.ts';
+} from '../../steps/failover/failover-plan.ts';
+import type { HandOverResult } from '../../steps/failover/hand-over-result.ts';
+import { findTakenRoles, listPreemptionWarnings } from '../../steps/failover/taken-roles.ts';
+import { handOverWithTest } from '../../steps/failover/tested-hand-over.ts';
+import { requireWorkingPaths, verifyFailover } from '../../steps/failover/verify-failover.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { lockDirectors } from '../context/lock-failure.ts';
 import { createLockHolder } from '../context/operator-identity-and-prompt.ts';
 import { listVerificationProblems, printVerification } from '../context/verification.ts';

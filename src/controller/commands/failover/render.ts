@@ -1,19 +1,20 @@
 /** Text and JSON output of `lvsctl failover`. */
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { formatInstanceNames, listParts } from '../../cluster/failover/batch-moves.ts';
-import type { FailoverMove } from '../../cluster/failover/failover-move.ts';
-import type { FailoverPlan } from '../../cluster/failover/failover-plan.ts';
+import { formatInstanceNames } from '../../judge/verify/path-finding.ts';
+import type { CommandProblem } from '../../output/command-result.ts';
+import type { Output } from '../../output/output.ts';
+import { formatConnectionCount } from '../../steps/drain/drain-messages.ts';
+import { listParts } from '../../steps/failover/batch-moves.ts';
+import type { FailoverMove } from '../../steps/failover/failover-move.ts';
+import type { FailoverPlan } from '../../steps/failover/failover-plan.ts';
 import {
   describeUncounted,
   describeUnfinished,
-  formatConnectionCount,
   type HandOverResult,
   listCaveats,
   RETURNED_HINT,
-} from '../../cluster/failover/hand-over-result.ts';
-import type { CommandProblem } from '../../output/command-result.ts';
-import type { Output } from '../../output/output.ts';
+} from '../../steps/failover/hand-over-result.ts';
 
 export function listHandOverProblems(move: FailoverMove, result: HandOverResult): CommandProblem[] {
   const { instances, from, to } = move;

@@ -1,15 +1,15 @@
 /** `lvsctl history`: lists, prints and compares the topologies that were applied to the cluster. */
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
-import { MAX_ENTRIES } from '../../cluster/history/history-update.ts';
-import { isEntryLabel, selectEntry } from '../../cluster/history/select-entry.ts';
-import { maskTopology } from '../../cluster/history/topology-text.ts';
-import { listClusterChanges } from '../../cluster/plan/cluster-changes.ts';
+import { isEntryLabel, selectEntry } from '../../jobs/rollback/select-entry.ts';
+import { MAX_ENTRIES } from '../../judge/history/history-update.ts';
+import { listClusterChanges } from '../../judge/plan/cluster-changes.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { getTopologyPath } from '../../load/load-topology.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { createOutput } from '../../output/output.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
-import { getTopologyPath } from '../context/load-topology.ts';
+import { maskTopology } from '../../reach/records/topology-text.ts';
 import { formatChange } from '../plan/render-cluster.ts';
 import { loadHistory, requireEntry, requireEntryLabels, restoreEntry } from './load-history.ts';
 import { buildEntryDocument, formatHistory, formatUndoneTrials, listUndoneTrials } from './render.ts';

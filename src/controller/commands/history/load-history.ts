@@ -1,18 +1,18 @@
 /** Reads the history from the directors, for `lvsctl history` and `lvsctl rollback`. */
 import { dirname, resolve } from 'node:path';
-import { toUrgent } from '../../cluster/connect-deadline.ts';
-import { withDirectorPool } from '../../cluster/director-pool.ts';
-import { buildHistory, getEntryLabel } from '../../cluster/history/cluster-history.ts';
-import { HISTORY_FOLDER, readFullRecords } from '../../cluster/history/director-records.ts';
-import type { HistoryEntry } from '../../cluster/history/history-entry.ts';
-import { type LocalTopology, type RestoredTopology, restoreTopology } from '../../cluster/history/restore-topology.ts';
-import { type ClusterHistory, isEntryLabel, type Selection } from '../../cluster/history/select-entry.ts';
-import type { HostFailure } from '../../cluster/host-failure.ts';
+import { type LocalTopology, type RestoredTopology, restoreTopology } from '../../jobs/rollback/restore-topology.ts';
+import { type ClusterHistory, isEntryLabel, type Selection } from '../../jobs/rollback/select-entry.ts';
+import { buildHistory, getEntryLabel } from '../../judge/history/cluster-history.ts';
+import { type ClusterOptions, openCluster, sha256Hex } from '../../load/load-cluster.ts';
+import { getTopologyPath, readTopologySource } from '../../load/load-topology.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
-import { type ClusterOptions, openCluster, sha256Hex } from '../context/load-cluster.ts';
-import { getTopologyPath, readTopologySource } from '../context/load-topology.ts';
+import { toUrgent } from '../../reach/connect-deadline.ts';
+import { withDirectorPool } from '../../reach/director-pool.ts';
+import type { HostFailure } from '../../reach/host-failure.ts';
+import { HISTORY_FOLDER, readFullRecords } from '../../reach/records/director-records.ts';
+import type { HistoryEntry } from '../../reach/records/history-entry.ts';
 
 export interface LoadedHistory extends ClusterHistory {
   readonly local: LocalTopology;

@@ -1,9 +1,10 @@
 /** Text and JSON output of the history. */
-import { getEntryLabel, listRunningDirectors } from '../../cluster/history/cluster-history.ts';
-import type { HistoryEntry } from '../../cluster/history/history-entry.ts';
-import type { ClusterHistory } from '../../cluster/history/select-entry.ts';
+
+import type { ClusterHistory } from '../../jobs/rollback/select-entry.ts';
+import { getEntryLabel, listRunningDirectors } from '../../judge/history/cluster-history.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { formatTable } from '../../output/table.ts';
+import type { HistoryEntry } from '../../reach/records/history-entry.ts';
 import { formatTime } from '../plan/render-cluster.ts';
 
 export function buildEntryDocument(entry: HistoryEntry, { entries, directors }: ClusterHistory) {

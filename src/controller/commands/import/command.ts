@@ -16,12 +16,12 @@ import {
 } from '../../convert/keepalived/import/import-keepalived.ts';
 import { formatImportNote, formatImportNotes, type ImportNote } from '../../convert/keepalived/import/import-notes.ts';
 import type { IncludeResolver } from '../../convert/keepalived/import/preprocessor.ts';
+import type { InventoryOptions } from '../../load/inventory-options.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { describeFileError, readTextFile, TextFileError } from '../../read-text-file.ts';
-import type { InventoryOptions } from '../context/inventory-options.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 
 interface ImportOptions extends InventoryOptions {

@@ -1,19 +1,19 @@
 /** `lvsctl import --from`: connects to the directors and reads what the import needs. */
 
-import { FatalHostError, HostError, toHostFailure } from '../../cluster/host-failure.ts';
 import type { Login } from '../../convert/keepalived/import/directors-section.ts';
 import type { DirectorFile } from '../../convert/keepalived/import/import-keepalived.ts';
 import { resolveInventoryHosts } from '../../inventory/resolve-hosts.ts';
+import { createConnectionResolver, createOperatorConnect, type SshOptions } from '../../load/host-connections.ts';
+import type { InventoryOptions } from '../../load/inventory-options.ts';
+import { readInventory } from '../../load/load-inventory.ts';
+import { readKeepalivedDirector } from '../../load/read-keepalived-director.ts';
+import { readSudoPassword } from '../../load/sudo-password.ts';
+import { refuseUnusable } from '../../load/unusable-hosts.ts';
 import { EXIT, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
+import { FatalHostError, HostError, toHostFailure } from '../../reach/host-failure.ts';
 import type { Connect, HostConnection } from '../../transport/ssh/connection.ts';
-import { createConnectionResolver, createOperatorConnect, type SshOptions } from '../context/host-connections.ts';
-import type { InventoryOptions } from '../context/inventory-options.ts';
-import { readInventory } from '../context/load-inventory.ts';
-import { readKeepalivedDirector } from '../context/read-keepalived-director.ts';
-import { readSudoPassword } from '../context/sudo-password.ts';
-import { refuseUnusable } from '../context/unusable-hosts.ts';
 
 export interface HostInput {
   readonly files: readonly DirectorFile[];

@@ -4,34 +4,34 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listReadStates } from '../../../model/status/director-view.ts';
 import { getConfirmedConfig } from '../../../model/status/trial.ts';
-import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../cluster/drain/drain-plan.ts';
-import { findMaintenanceDrains } from '../../cluster/drain/maintenance-drains.ts';
-import { createRealserverOpener } from '../../cluster/drain/realserver-sockets.ts';
-import { findMissingChecks, findMovedPeers, findOtherNames } from '../../cluster/drain/unapplied-topology.ts';
-import { FatalHostError } from '../../cluster/host-failure.ts';
-import { LockHeldError } from '../../cluster/lock.ts';
 import {
   listDrainTargets,
   type MaintainedHost,
   previewBatches,
   selectMaintenanceHosts,
   sortForMaintenance,
-} from '../../cluster/maintenance/batches.ts';
-import { fetchAllStates } from '../../cluster/maintenance/director-connections.ts';
-import type { MaintenanceReporter } from '../../cluster/maintenance/maintenance-options.ts';
-import { createMaintenanceVerifier } from '../../cluster/maintenance/maintenance-verifier.ts';
-import { maintain } from '../../cluster/maintenance/rolling-maintenance.ts';
-import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
+} from '../../jobs/maintain/batches.ts';
+import { fetchAllStates } from '../../jobs/maintain/director-connections.ts';
+import type { MaintenanceReporter } from '../../jobs/maintain/maintenance-options.ts';
+import { createMaintenanceVerifier } from '../../jobs/maintain/maintenance-verifier.ts';
+import { maintain } from '../../jobs/maintain/rolling-maintenance.ts';
+import { type LoadedCluster, openCluster } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
 import { createProgress, isLive } from '../../output/progress.ts';
 import { throttleProgress } from '../../output/progress-throttle.ts';
+import { type DirectorPool, withDirectorPool } from '../../reach/director-pool.ts';
+import { FatalHostError } from '../../reach/host-failure.ts';
+import { LockHeldError } from '../../reach/lock.ts';
+import { SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
+import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../steps/drain/drain-plan.ts';
+import { findMaintenanceDrains } from '../../steps/drain/maintenance-drains.ts';
+import { createRealserverOpener } from '../../steps/drain/realserver-sockets.ts';
+import { findMissingChecks, findMovedPeers, findOtherNames } from '../../steps/drain/unapplied-topology.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
-import { type LoadedCluster, openCluster } from '../context/load-cluster.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';

@@ -1,12 +1,12 @@
 /** Prepares the command of `maintain --local`: its checks, its environment and the folder for its records. */
 import { join } from 'node:path';
-import { LOCK_TOKEN_VARIABLE } from '../../cluster/lock.ts';
-import { LocalJobs } from '../../cluster/maintenance/local-jobs.ts';
+import { LocalJobs } from '../../jobs/maintain/local-jobs.ts';
+import { type LoadedCluster, sha256Hex } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
+import { LOCK_TOKEN_VARIABLE } from '../../reach/lock.ts';
 import { getStateFolder } from '../../state-folder.ts';
-import { type LoadedCluster, sha256Hex } from '../context/load-cluster.ts';
 
 /** Returns the jobs of the cluster. Its directors identify it, because staging and production often share a name. */
 export function openLocalJobs({ config, targets }: LoadedCluster): LocalJobs {

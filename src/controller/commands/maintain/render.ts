@@ -3,10 +3,10 @@
 import { formatDuration } from '../../../model/config/duration.ts';
 import type { OverrideState } from '../../../model/status/agent-state.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
-import type { BatchPreview, MaintainedHost } from '../../cluster/maintenance/batches.ts';
-import type { Leftovers } from '../../cluster/maintenance/host-life-cycle.ts';
-import type { HostMaintenanceResult, MaintenanceResult } from '../../cluster/maintenance/rolling-maintenance.ts';
-import { DEFAULT_MIN_HEALTHY_MS } from '../../cluster/maintenance/watch/serving-time.ts';
+import type { BatchPreview, MaintainedHost } from '../../jobs/maintain/batches.ts';
+import type { Leftovers } from '../../jobs/maintain/host-life-cycle.ts';
+import type { HostMaintenanceResult, MaintenanceResult } from '../../jobs/maintain/rolling-maintenance.ts';
+import { DEFAULT_MIN_HEALTHY_MS } from '../../jobs/maintain/watch/serving-time.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import { compareOutcomes, type ExitCode } from '../../output/exit-code.ts';

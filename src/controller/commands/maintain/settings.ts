@@ -1,12 +1,12 @@
 /** Reads the options of `lvsctl maintain` that need no topology. */
 
 import { parseDuration } from '../../../model/config/duration.ts';
-import { parseSerial } from '../../cluster/batch-size.ts';
-import type { TimeoutAction } from '../../cluster/drain/drain-plan.ts';
-import { findSyntaxError } from '../../cluster/maintenance/local-jobs.ts';
-import type { MaintenanceOptions } from '../../cluster/maintenance/maintenance-options.ts';
+import { findSyntaxError } from '../../jobs/maintain/local-jobs.ts';
+import type { MaintenanceOptions } from '../../jobs/maintain/maintenance-options.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
+import type { TimeoutAction } from '../../steps/drain/drain-plan.ts';
+import { parseSerial } from '../../steps/run/batch-size.ts';
 import type { WorkOptions } from './task-from-options.ts';
 
 export interface MaintainOptions extends WorkOptions {

@@ -1,22 +1,21 @@
 /** Builds the work that `maintain` runs on each drained host, from `--run`, `--local` or `--playbook`, and the commands around it. */
 
 import { listUnmanagedRealservers } from '../../../model/config/unmanaged-realservers.ts';
-import { WORK_FOLDER } from '../../cluster/maintenance/detached-command.ts';
-import { HostSessions } from '../../cluster/maintenance/host-sessions.ts';
-import type { LocalJobs } from '../../cluster/maintenance/local-jobs.ts';
-import type { MaintenanceOptions } from '../../cluster/maintenance/maintenance-options.ts';
-import type { MaintenanceWork, Perform, WorkResult } from '../../cluster/maintenance/maintenance-task.ts';
+import { WORK_FOLDER } from '../../jobs/maintain/detached-command.ts';
+import { HostSessions } from '../../jobs/maintain/host-sessions.ts';
+import type { LocalJobs } from '../../jobs/maintain/local-jobs.ts';
+import type { MaintenanceOptions } from '../../jobs/maintain/maintenance-options.ts';
+import type { MaintenanceWork, Perform, WorkResult } from '../../jobs/maintain/maintenance-task.ts';
 import {
   afterLocalJobs,
   askLocally,
   createLocalWork,
   type LocalCommand,
-} from '../../cluster/maintenance/run-local-command.ts';
-import {
-  createCommandQuestion,
-  createCommandUndo,
-  createCommandWork,
-} from '../../cluster/maintenance/run-shell-command.ts';
+} from '../../jobs/maintain/run-local-command.ts';
+import { createCommandQuestion, createCommandUndo, createCommandWork } from '../../jobs/maintain/run-shell-command.ts';
+import type { ClusterOptions, LoadedCluster } from '../../load/load-cluster.ts';
+import { getTopologyPath, reportInvalidFile } from '../../load/load-topology.ts';
+import { refuseUnusable } from '../../load/unusable-hosts.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
@@ -24,9 +23,6 @@ import type { Playbook } from '../../playbook/definition/playbook.ts';
 import { createLocalFileFinder, DISK_FILES } from '../../playbook/local-files.ts';
 import { createPlaybookWork } from '../../playbook/maintenance-playbook-runner.ts';
 import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
-import type { ClusterOptions, LoadedCluster } from '../context/load-cluster.ts';
-import { getTopologyPath, reportInvalidFile } from '../context/load-topology.ts';
-import { refuseUnusable } from '../context/unusable-hosts.ts';
 import { warnAboutAnsibleConfig } from '../play/ansible-config.ts';
 import { createPromptHandler } from '../play/command.ts';
 import { parseExtraVars } from '../play/extra-vars.ts';

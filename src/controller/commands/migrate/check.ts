@@ -1,20 +1,20 @@
 /** The checks that `lvsctl migrate` runs before it changes anything. */
 import type { Config } from '../../../model/config/config.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
-import { type DirectorMigrationState, getMigrationState } from '../../cluster/migration/director-state.ts';
-import { type Findings, mergeFindings } from '../../cluster/migration/findings.ts';
-import { type MigrationPlan, planMigration } from '../../cluster/migration/plan.ts';
-import { withRaisedPriority } from '../../cluster/migration/raise-priority.ts';
-import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
-import { planHosts } from '../../cluster/plan/plan.ts';
-import type { HostSnapshot } from '../../cluster/read-hosts.ts';
 import { checkKeepalivedCompatibility, type KeepalivedCompatibility } from '../../convert/keepalived/compatibility.ts';
 import { type Loss, listLossesOnReturn } from '../../convert/keepalived/migration-losses.ts';
 import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
-import { sha256Hex } from '../context/load-cluster.ts';
-import { type KeepalivedDirector, readKeepalivedDirector } from '../context/read-keepalived-director.ts';
+import { type DirectorMigrationState, getMigrationState } from '../../jobs/migrate/director-state.ts';
+import { type Findings, mergeFindings } from '../../jobs/migrate/findings.ts';
+import { type MigrationPlan, planMigration } from '../../jobs/migrate/plan.ts';
+import { withRaisedPriority } from '../../jobs/migrate/raise-priority.ts';
+import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
+import { planHosts } from '../../judge/plan/plan.ts';
+import { sha256Hex } from '../../load/load-cluster.ts';
+import { type KeepalivedDirector, readKeepalivedDirector } from '../../load/read-keepalived-director.ts';
+import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { verifyBehaviour } from './verify-behaviour.ts';
 
 export interface CheckOptions {

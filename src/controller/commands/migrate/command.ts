@@ -4,32 +4,32 @@
 
 import { Command } from 'commander';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { withHistory } from '../../cluster/history/record-history.ts';
-import { type MigrationOutcome, migrate as runMigration } from '../../cluster/migration/migrate.ts';
-import type { MigrationPlan } from '../../cluster/migration/plan.ts';
+import { type MigrationOutcome, migrate as runMigration } from '../../jobs/migrate/migrate.ts';
+import type { MigrationPlan } from '../../jobs/migrate/plan.ts';
 import {
   buildClusterSnapshot,
   type ClusterSnapshot,
   findKeepalivedDirectors,
-} from '../../cluster/plan/cluster-snapshot.ts';
-import { closeHostConnections, type HostSnapshot, listConnections } from '../../cluster/read-hosts.ts';
-import { verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
-import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
-import { Failure } from '../../output/expected-error.ts';
-import { createOutput, type Output } from '../../output/output.ts';
-import { requireNoNewerAgent } from '../context/downgrade-guard.ts';
-import { createHistoryRequest } from '../context/history-request.ts';
+} from '../../judge/plan/cluster-snapshot.ts';
+import { verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import {
   type ClusterOptions,
   type LoadedCluster,
   openCluster,
   readCluster,
   sha256Hex,
-} from '../context/load-cluster.ts';
+} from '../../load/load-cluster.ts';
+import { EXIT, getRunOutcome, toExitCode } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput, type Output } from '../../output/output.ts';
+import { closeHostConnections, type HostSnapshot, listConnections } from '../../reach/read-hosts.ts';
+import { withHistory } from '../../steps/run/record-history.ts';
+import { createHistoryRequest } from '../context/history-request.ts';
 import { requireConfirmation } from '../context/operator-identity-and-prompt.ts';
 import { runUnderLock } from '../context/run-under-lock.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { printVerification, withMoreConnections } from '../context/verification.ts';
+import { requireNoNewerAgent } from '../guards/downgrade-guard.ts';
 import { type CheckedMigration, type CheckOptions, checkMigration } from './check.ts';
 import { printMigrationPlan, printMigrationResult } from './render.ts';
 

@@ -1,8 +1,8 @@
 /** Text and JSON output of `lvsctl migrate`: the plan and the result. */
 
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import type { DirectorMigrationState } from '../../cluster/migration/director-state.ts';
-import type { MigrationOutcome } from '../../cluster/migration/migrate.ts';
+import type { DirectorMigrationState } from '../../jobs/migrate/director-state.ts';
+import type { MigrationOutcome } from '../../jobs/migrate/migrate.ts';
 import type { Output } from '../../output/output.ts';
 import type { CheckedMigration } from './check.ts';
 

@@ -1,11 +1,12 @@
 /** The verifications that observe the director, and so do not rely on how lvsctl understands keepalived.conf. */
-import { type Findings, mergeFindings } from '../../cluster/migration/findings.ts';
-import { findSandboxWarnings, listSandboxedNotifyCommands } from '../../cluster/migration/sandboxed-notify-commands.ts';
-import { verifyAdvertisements } from '../../cluster/migration/verify-advertisements.ts';
-import { type ScriptVerification, verifyScripts } from '../../cluster/migration/verify-scripts.ts';
+
 import { listKeepalivedScripts } from '../../convert/keepalived/keepalived-scripts.ts';
 import { scriptLinesFact } from '../../host/facts/keepalived.ts';
-import { type KeepalivedDirector, readFact } from '../context/read-keepalived-director.ts';
+import { type Findings, mergeFindings } from '../../jobs/migrate/findings.ts';
+import { findSandboxWarnings, listSandboxedNotifyCommands } from '../../jobs/migrate/sandboxed-notify-commands.ts';
+import { verifyAdvertisements } from '../../jobs/migrate/verify-advertisements.ts';
+import { type ScriptVerification, verifyScripts } from '../../jobs/migrate/verify-scripts.ts';
+import { type KeepalivedDirector, readFact } from '../../load/read-keepalived-director.ts';
 
 /** @throws HostError or ConnectionFailure */
 export async function verifyBehaviour(

@@ -1,14 +1,14 @@
 /** `lvsctl plan`: shows what `lvsctl apply` would change. Never changes or locks a host. */
 
 import { Command } from 'commander';
-import { type HostPlan, planHosts } from '../../cluster/plan/plan.ts';
-import { closeHostConnections } from '../../cluster/read-hosts.ts';
+import { type HostPlan, planHosts } from '../../judge/plan/plan.ts';
+import { openCluster, readCluster } from '../../load/load-cluster.ts';
 import { type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { createOutput, type Output } from '../../output/output.ts';
+import { closeHostConnections } from '../../reach/read-hosts.ts';
 import { getSystem } from '../../system.ts';
-import { openCluster, readCluster } from '../context/load-cluster.ts';
-import { findLargeRemovals } from '../context/removal-guards.ts';
 import { addLimitOptions, addRenameOption, listHosts, type SelectionOptions } from '../context/shared-options.ts';
+import { findLargeRemovals } from '../guards/removal-guards.ts';
 import { describePlan } from './describe-plan.ts';
 import { savePlan } from './plan-file.ts';
 import { buildPlanDocument, formatPlan } from './render.ts';

@@ -1,7 +1,7 @@
 /** Collects everything that `plan`, `apply` and `rollback` show before a change. */
-import { type ClusterPlan, planCluster } from '../../cluster/plan/cluster-plan.ts';
-import type { ClusterSnapshot } from '../../cluster/plan/cluster-snapshot.ts';
-import type { HostPlan } from '../../cluster/plan/plan.ts';
+import { type ClusterPlan, planCluster } from '../../judge/plan/cluster-plan.ts';
+import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import { getVersion } from '../version.ts';
 import { collectFileChanges, type DiffOptions, type FileChangesByHost } from './diff.ts';
 

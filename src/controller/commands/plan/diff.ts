@@ -1,12 +1,12 @@
 /** Implements `--diff`: shows changes inside managed files and in the agents' configuration. */
 import { structuredPatch } from 'diff';
-import { diffAgentConfig } from '../../cluster/plan/config-diff.ts';
-import type { HostPlan } from '../../cluster/plan/plan.ts';
-import type { HostSnapshot } from '../../cluster/read-hosts.ts';
-import { readConfigFile } from '../../cluster/running-config.ts';
 import type { FileChange } from '../../host/operations/managed-files.ts';
+import { diffAgentConfig } from '../../judge/plan/config-diff.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
+import type { HostSnapshot } from '../../reach/read-hosts.ts';
+import { readConfigFile } from '../../reach/running-config.ts';
 
 /** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;

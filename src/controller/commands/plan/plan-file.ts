@@ -3,20 +3,20 @@
 import { randomBytes, scryptSync } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { HostPlan } from '../../cluster/plan/plan.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import {
   describePlanDrift,
   isSavedPlan,
   parseSavedPlan,
   type SavedPlan,
   toSavedHosts,
-} from '../../cluster/plan/saved-plan.ts';
+} from '../../judge/plan/saved-plan.ts';
+import { listInventorySources, toAbsoluteSource } from '../../load/inventory-options.ts';
+import { type LoadedCluster, sha256Hex } from '../../load/load-cluster.ts';
+import { describeFileError, getTopologyPath } from '../../load/load-topology.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { readTextFile } from '../../read-text-file.ts';
-import { listInventorySources, toAbsoluteSource } from '../context/inventory-options.ts';
-import { type LoadedCluster, sha256Hex } from '../context/load-cluster.ts';
-import { describeFileError, getTopologyPath } from '../context/load-topology.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
 

@@ -1,7 +1,7 @@
 /** Text output of the cluster's part of a plan. */
 import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../../model/repeated-lines.ts';
-import type { ClusterChange } from '../../cluster/plan/cluster-changes.ts';
-import type { ClusterPlan, RunningPlan } from '../../cluster/plan/cluster-plan.ts';
+import type { ClusterChange } from '../../judge/plan/cluster-changes.ts';
+import type { ClusterPlan, RunningPlan } from '../../judge/plan/cluster-plan.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
 

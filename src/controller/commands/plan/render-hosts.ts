@@ -1,6 +1,7 @@
 /** Text output of the hosts' part of a plan. Hosts with identical changes are shown together. */
-import type { HostPlan } from '../../cluster/plan/plan.ts';
+
 import type { Change } from '../../host/operations/host-operation-interface.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Style } from '../../output/style.ts';
 import { type FileChangesByHost, formatDiff } from './diff.ts';

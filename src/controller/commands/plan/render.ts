@@ -1,7 +1,7 @@
 /** Text and JSON output of a plan. */
 
-import type { ClusterPlan } from '../../cluster/plan/cluster-plan.ts';
-import type { HostPlan } from '../../cluster/plan/plan.ts';
+import type { ClusterPlan } from '../../judge/plan/cluster-plan.ts';
+import type { HostPlan } from '../../judge/plan/plan.ts';
 import type { Style } from '../../output/style.ts';
 import type { PlanDetails } from './describe-plan.ts';
 import { formatClusterPlan } from './render-cluster.ts';

@@ -1,6 +1,9 @@
 /** `lvsctl play`: runs an Ansible-style playbook on the hosts of a topology or an inventory. */
 
 import { Command } from 'commander';
+import { createOperatorConnect } from '../../load/host-connections.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { reportInvalidFile } from '../../load/load-topology.ts';
 import { EXIT, exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
@@ -13,17 +16,14 @@ import { parsePlaybook } from '../../playbook/parse/parse-playbook.ts';
 import type { PlayOptions } from '../../playbook/run/playbook-run-state.ts';
 import { type PlaybookOutcome, runPlaybook } from '../../playbook/run/run-playbook.ts';
 import { isSelectedByTags } from '../../playbook/run/tag-filter.ts';
-import { createOperatorConnect } from '../context/host-connections.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
-import { reportInvalidFile } from '../context/load-topology.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { warnAboutAnsibleConfig } from './ansible-config.ts';
-import { createPlaybookCluster } from './cluster-modules.ts';
 import { parseExtraVars } from './extra-vars.ts';
 import { formatPlayList, listPlays } from './list-plays.ts';
 import { loadPlaybookHosts, type PlaybookHosts } from './load-hosts.ts';
+import { createPlaybookCluster } from './modules/cluster-modules.ts';
 import { createPlayReporter, logHostResults } from './render.ts';
 import { openPlayHistory } from './run-history.ts';
 import { checkHosts, matchPlayHosts } from './validate-hosts.ts';

@@ -4,10 +4,10 @@
  */
 
 import { resolve } from 'node:path';
-import { findLastFailedHosts, openRunHistory } from '../../cluster/run-history.ts';
 import type { Playbook } from '../../playbook/definition/playbook.ts';
 import type { PlayEvent } from '../../playbook/run/play-events.ts';
 import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
+import { findLastFailedHosts, openRunHistory } from '../../steps/run/run-history.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 
 /**

@@ -2,6 +2,7 @@
 
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { type Groups, matchHosts } from '../../inventory/host-pattern.ts';
+import { reportInvalidFile } from '../../load/load-topology.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';
@@ -10,7 +11,6 @@ import { TemplateError } from '../../playbook/jinja/template-error.ts';
 import { isTemplated } from '../../playbook/parse/keyword-reader.ts';
 import { getPatternGroups, resolveHostPattern } from '../../playbook/run/run-playbook.ts';
 import { resolveBatchSizes } from '../../playbook/run/serial-host-batches.ts';
-import { reportInvalidFile } from '../context/load-topology.ts';
 import type { PlaybookHosts } from './load-hosts.ts';
 import { findHandlerProblems } from './validate-handlers.ts';
 

@@ -1,8 +1,8 @@
 /** Stops a playbook before its first task if the inventory cannot describe a host that the playbook needs. */
 import { InventoryError } from '../../inventory/inventory-error.ts';
 import type { ListedHost } from '../../inventory/resolve-hosts.ts';
+import { refuseUnusable } from '../../load/unusable-hosts.ts';
 import type { Playbook, Task, Variables } from '../../playbook/definition/playbook.ts';
-import { refuseUnusable } from '../context/unusable-hosts.ts';
 import type { PlaybookHosts } from './load-hosts.ts';
 import { matchPlayHosts } from './validate-hosts.ts';
 import { listLoginTasks } from './validate-unmanaged.ts';

@@ -1,8 +1,9 @@
 /** Checks before the first task that a playbook does not work on the directors of another cluster. */
-import { getExpectedOwner, rethrowOwnerConflict, withOwnerCheck } from '../../cluster/cluster-ownership.ts';
-import { withConnectDeadline } from '../../cluster/connect-deadline.ts';
-import { toHostFailure } from '../../cluster/host-failure.ts';
+
 import type { Playbook, Variables } from '../../playbook/definition/playbook.ts';
+import { getExpectedOwner, rethrowOwnerConflict, withOwnerCheck } from '../../reach/cluster-ownership.ts';
+import { withConnectDeadline } from '../../reach/connect-deadline.ts';
+import { toHostFailure } from '../../reach/host-failure.ts';
 import type { Connect } from '../../transport/ssh/connection.ts';
 import { type PlaybookHosts, usesCluster } from './load-hosts.ts';
 import { matchPlayHosts } from './validate-hosts.ts';

@@ -8,15 +8,15 @@ import { isRead } from '../../../model/status/director-view.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
 import { collectRates } from '../../../model/status/traffic-rates.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { type DirectorPool, withDirectorPool } from '../../cluster/director-pool.ts';
-import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
-import { verifyState } from '../../cluster/verify/state-verification.ts';
-import { toReport } from '../../cluster/verify/verdict.ts';
+import { verifyState } from '../../judge/verify/state-verification.ts';
+import { toReport } from '../../judge/verify/verdict.ts';
+import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
 import { EXIT, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';
+import { type DirectorPool, withDirectorPool } from '../../reach/director-pool.ts';
+import { SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
 import { runUntilInterrupted } from '../context/interrupt-handler.ts';
-import { type ClusterOptions, openCluster } from '../context/load-cluster.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import {
   buildStatusDocument,

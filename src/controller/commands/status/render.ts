@@ -22,7 +22,7 @@ import { buildVrrpRows, formatIpvsTable } from '../../../model/status/status-tab
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
 import { formatRecentUndo } from '../../../model/status/trial.ts';
 import type { VerificationReport } from '../../../model/status/verification.ts';
-import { listAlarms } from '../../cluster/verify/select-findings.ts';
+import { listAlarms } from '../../judge/verify/select-findings.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
 import { formatTable } from '../../output/table.ts';

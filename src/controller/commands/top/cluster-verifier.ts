@@ -3,10 +3,10 @@
 import type { Config } from '../../../model/config/config.ts';
 import { type DirectorView, findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { showsDeadApplication } from '../../cluster/verify/application-state.ts';
-import { hasCode } from '../../cluster/verify/state-finding.ts';
-import { verifyState } from '../../cluster/verify/state-verification.ts';
-import { servesClients } from '../../cluster/verify/verdict.ts';
+import { showsDeadApplication } from '../../judge/verify/application-state.ts';
+import { hasCode } from '../../judge/verify/state-finding.ts';
+import { verifyState } from '../../judge/verify/state-verification.ts';
+import { servesClients } from '../../judge/verify/verdict.ts';
 import { CONNECTING, type Problem } from '../../tui/data/live-cluster-state.ts';
 
 export function findProblems(config: Config, views: readonly DirectorView[]): Problem[] {

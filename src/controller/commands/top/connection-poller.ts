@@ -1,8 +1,8 @@
 /** Polls the directors' connection tables, but only while the connections view is open. */
 
 import { type ConnectionReport, connectionReport } from '../../../model/status/connection-report.ts';
-import type { LiveDirector } from '../../cluster/director-state-stream.ts';
-import { createAgentClient, createDialer } from '../../transport/agent-client/client.ts';
+import { createAgentClient, createDialer } from '../../reach/agent-client/client.ts';
+import type { LiveDirector } from '../../reach/director-state-stream.ts';
 import type { Store } from '../../tui/state/store.ts';
 
 const POLL_INTERVAL_MS = 5_000;

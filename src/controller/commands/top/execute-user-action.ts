@@ -4,10 +4,10 @@
  */
 
 import { execFile } from 'node:child_process';
+import { formatInventoryArguments } from '../../load/inventory-options.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { getTopologyPath } from '../../load/load-topology.ts';
 import type { ClusterOperation } from '../../tui/state/confirmation-dialogs.ts';
-import { formatInventoryArguments } from '../context/inventory-options.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
-import { getTopologyPath } from '../context/load-topology.ts';
 
 /** Returns the lvsctl command-line arguments for an action. */
 export function buildCommandArgs(operation: ClusterOperation): string[] {

@@ -3,20 +3,20 @@ import { Command, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { formatWeightReason } from '../../../model/status/drain.ts';
-import { computeEndTime } from '../../cluster/director-broadcast.ts';
-import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
-import { resetWeights, setWeights, type WeightResult } from '../../cluster/weight/set-weights.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { EXIT } from '../../output/exit-code.ts';
+import { Failure } from '../../output/expected-error.ts';
+import { createOutput } from '../../output/output.ts';
+import { computeEndTime } from '../../reach/director-broadcast.ts';
+import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
+import { resetWeights, setWeights, type WeightResult } from '../../steps/drain/set-weights.ts';
 import {
   findDrain,
   findSchedulerWarnings,
   findWeightChangeObjections,
   selectResetTargets,
-} from '../../cluster/weight/weight-plan.ts';
-import { EXIT } from '../../output/exit-code.ts';
-import { Failure } from '../../output/expected-error.ts';
-import { createOutput } from '../../output/output.ts';
+} from '../../steps/drain/weight-plan.ts';
 import { type DirectorSession, withDirectors } from '../context/director-session.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { parseTimedChange, type TimedChange, type TimedChangeOptions } from '../context/timed-change-options.ts';

@@ -4,12 +4,12 @@ import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections, formatUtcTime, isManualWeight } from '../../../model/status/drain.ts';
 import { explainWaiting } from '../../../model/status/roles-and-standbys.ts';
-import type { DrainTarget } from '../../cluster/drain/drain-plan.ts';
-import type { WeightResult } from '../../cluster/weight/set-weights.ts';
-import { findDrain, listOverrides } from '../../cluster/weight/weight-plan.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import type { ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
+import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
+import type { WeightResult } from '../../steps/drain/set-weights.ts';
+import { findDrain, listOverrides } from '../../steps/drain/weight-plan.ts';
 import type { DirectorSession } from '../context/director-session.ts';
 import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';
 

@@ -1,15 +1,15 @@
 /** `lvsctl announce`: returns a withdrawn director to service. */
 import { Command } from 'commander';
 import { hasCapability } from '../../../model/status/capabilities.ts';
-import { awaitAnnouncement } from '../../cluster/announcement/await-announcement.ts';
-import { toHostFailure } from '../../cluster/host-failure.ts';
-import { findOwnFailures, summarizeFailures } from '../../cluster/maintenance/maintenance-verifier.ts';
-import { SYSTEM_POLL_CLOCK } from '../../cluster/poll-clock.ts';
-import { verifyCluster, verifyOutcome } from '../../cluster/verify/verify-cluster.ts';
+import { findOwnFailures, summarizeFailures } from '../../jobs/maintain/maintenance-verifier.ts';
+import { verifyCluster, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
+import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
-import type { ClusterOptions } from '../context/load-cluster.ts';
+import { toHostFailure } from '../../reach/host-failure.ts';
+import { SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
+import { awaitAnnouncement } from '../../steps/take-out/await-announcement.ts';
 import { parseDurationOption } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { type AnnouncerSession, withAnnouncer } from './announcer-session.ts';

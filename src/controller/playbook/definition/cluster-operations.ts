@@ -2,8 +2,8 @@
  * The operations on the LVS cluster, such as drain and failover, that playbook modules can call. The lvsctl command
  * that runs the playbook supplies the implementation.
  */
-import type { ApplyPhase } from '../../cluster/apply/phases.ts';
-import type { TimeoutAction } from '../../cluster/drain/drain-plan.ts';
+import type { ApplyPhase } from '../../jobs/apply/phases.ts';
+import type { TimeoutAction } from '../../steps/drain/drain-plan.ts';
 import type { ModuleResult } from './module-result.ts';
 
 /** The module result of each host, keyed by host name. */

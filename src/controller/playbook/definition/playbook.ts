@@ -4,7 +4,7 @@
  */
 
 import type { Position } from '../../../model/config/validation-problem.ts';
-import type { BatchSize } from '../../cluster/batch-size.ts';
+import type { BatchSize } from '../../steps/run/batch-size.ts';
 import type { Module } from './module.ts';
 
 export interface SourcePosition extends Position {

@@ -2,7 +2,7 @@
  * The `drain` module drains realservers on every director and waits for their connections to end, like `lvsctl drain
  * --wait`.
  */
-import { TIMEOUT_ACTIONS } from '../../cluster/drain/drain-plan.ts';
+import { TIMEOUT_ACTIONS } from '../../steps/drain/drain-plan.ts';
 import { defineClusterModule } from '../definition/module.ts';
 
 export const drain = defineClusterModule({

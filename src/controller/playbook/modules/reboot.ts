@@ -1,5 +1,5 @@
 /** The `reboot` module reboots the host and waits until it responds with a new boot ID. */
-import { pollUntil } from '../../cluster/poll-clock.ts';
+import { pollUntil } from '../../reach/poll-clock.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import { type ConnectionContext, defineConnectionModule } from '../definition/module.ts';
 

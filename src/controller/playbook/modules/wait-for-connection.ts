@@ -1,5 +1,5 @@
 /** The `wait_for_connection` module waits until a new connection to the host succeeds. */
-import { pollUntil } from '../../cluster/poll-clock.ts';
+import { pollUntil } from '../../reach/poll-clock.ts';
 import { defineConnectionModule } from '../definition/module.ts';
 
 export const waitForConnection = defineConnectionModule({

@@ -3,8 +3,8 @@
 import { dirname, join, resolve } from 'node:path';
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { Problem } from '../../../model/config/validation-problem.ts';
-import { parseBatchSize } from '../../cluster/batch-size.ts';
 import { isEmptyPattern } from '../../inventory/host-pattern.ts';
+import { parseBatchSize } from '../../steps/run/batch-size.ts';
 import type { Play, Playbook, Prompt, Variables, VarsFile } from '../definition/playbook.ts';
 import { BATCH_SIZE_SYNTAX } from '../run/serial-host-batches.ts';
 import { checkTemplates } from './check-templates.ts';

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { formatWithHints, toHostFailure } from '../../cluster/host-failure.ts';
+import { formatWithHints, toHostFailure } from '../../reach/host-failure.ts';
 import type { StepResult } from '../../transport/shell/script-step-types.ts';
 import type { ControllerModule, HostModule } from '../definition/module.ts';
 import type { ModuleResult } from '../definition/module-result.ts';

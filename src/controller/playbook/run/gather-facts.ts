@@ -3,7 +3,7 @@
  * inventory refers to facts.
  */
 
-import { formatWithHints, toHostFailure } from '../../cluster/host-failure.ts';
+import { formatWithHints, toHostFailure } from '../../reach/host-failure.ts';
 import { sh } from '../../transport/shell/sh-template.ts';
 import type { Playbook, Variables } from '../definition/playbook.ts';
 import { hasTemplate } from '../jinja/template.ts';

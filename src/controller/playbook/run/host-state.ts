@@ -1,6 +1,6 @@
 /** The state of one host during a playbook run: its connection, variables and status. */
 
-import type { HostFailure } from '../../cluster/host-failure.ts';
+import type { HostFailure } from '../../reach/host-failure.ts';
 import type { Connection, HostConnection } from '../../transport/ssh/connection.ts';
 import type { ModuleResult } from '../definition/module-result.ts';
 import type { Variables } from '../definition/playbook.ts';

@@ -2,7 +2,7 @@
  * Runs the tasks that cannot be batched with other tasks: tasks with `run_once` or `delegate_to`, and tasks that
  * operate on the LVS cluster.
  */
-import { formatWithHints, toHostFailure } from '../../cluster/host-failure.ts';
+import { formatWithHints, toHostFailure } from '../../reach/host-failure.ts';
 import type { ClusterModule } from '../definition/module.ts';
 import { MODULE_EXIT_CODES, type ModuleResult } from '../definition/module-result.ts';
 import type { Task } from '../definition/playbook.ts';

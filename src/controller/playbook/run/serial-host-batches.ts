@@ -1,6 +1,6 @@
 /** Parses the `serial` setting and splits hosts into batches. */
 
-import { type BatchSize, parseBatchSize } from '../../cluster/batch-size.ts';
+import { type BatchSize, parseBatchSize } from '../../steps/run/batch-size.ts';
 import type { Play, Variables } from '../definition/playbook.ts';
 import { toText } from '../jinja/python-values.ts';
 import { expandToData } from '../jinja/template.ts';

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { restoreTopology } from '../../../../src/controller/cluster/history/restore-topology.ts';
-import { maskTopology } from '../../../../src/controller/cluster/history/topology-text.ts';
-import { loadTopologyFile } from '../../../../src/controller/commands/context/load-topology.ts';
+import { restoreTopology } from '../../../../src/controller/jobs/rollback/restore-topology.ts';
+import { loadTopologyFile } from '../../../../src/controller/load/load-topology.ts';
+import { maskTopology } from '../../../../src/controller/reach/records/topology-text.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
 

@@ -3,9 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { buildClusterSnapshot } from '../../../../src/controller/cluster/plan/cluster-snapshot.ts';
-import type { HostSnapshot } from '../../../../src/controller/cluster/read-hosts.ts';
-import { readForService } from '../../../../src/controller/commands/context/load-single-service.ts';
 import { runUnderLock } from '../../../../src/controller/commands/context/run-under-lock.ts';
 import {
   renderAgentConfigFile,
@@ -13,7 +10,10 @@ import {
   serializeConfigForHash,
 } from '../../../../src/controller/host/desired/agent-config.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
+import { buildClusterSnapshot } from '../../../../src/controller/judge/plan/cluster-snapshot.ts';
+import { readForService } from '../../../../src/controller/load/load-single-service.ts';
 import { createOutput } from '../../../../src/controller/output/output.ts';
+import type { HostSnapshot } from '../../../../src/controller/reach/read-hosts.ts';
 import type { Connection, HostConnection } from '../../../../src/controller/transport/ssh/connection.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';

@@ -1,7 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { DirectorFailure } from '../../../../src/controller/cluster/director-broadcast.ts';
-import type { RealserverDrainResult } from '../../../../src/controller/cluster/drain/drain.ts';
-import { createHostFailure } from '../../../../src/controller/cluster/host-failure.ts';
 import {
   buildDrainDocument,
   buildUndrainDocument,
@@ -11,6 +8,9 @@ import {
 } from '../../../../src/controller/commands/drain/render.ts';
 import { finishCommand } from '../../../../src/controller/output/command-result.ts';
 import { createOutput } from '../../../../src/controller/output/output.ts';
+import type { DirectorFailure } from '../../../../src/controller/reach/director-broadcast.ts';
+import { createHostFailure } from '../../../../src/controller/reach/host-failure.ts';
+import type { RealserverDrainResult } from '../../../../src/controller/steps/drain/drain.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
 
 function captureOutput(print: (output: ReturnType<typeof createOutput>) => void) {

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { readRecords } from '../../../../src/controller/cluster/history/director-records.ts';
-import { planCluster } from '../../../../src/controller/cluster/plan/cluster-plan.ts';
-import { planHosts } from '../../../../src/controller/cluster/plan/plan.ts';
 import { buildPlanDocument, formatPlan } from '../../../../src/controller/commands/plan/render.ts';
 import {
   renderAgentConfigFile,
   serializeAgentConfig,
   serializeConfigForHash,
 } from '../../../../src/controller/host/desired/agent-config.ts';
+import { planCluster } from '../../../../src/controller/judge/plan/cluster-plan.ts';
+import { planHosts } from '../../../../src/controller/judge/plan/plan.ts';
 import { createStyle } from '../../../../src/controller/output/style.ts';
+import { readRecords } from '../../../../src/controller/reach/records/director-records.ts';
 import { SimulatedCluster } from '../../cluster/simulated-cluster.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';

@@ -1,14 +1,14 @@
 /** Tests how `status`, `top` and `history` show a trial and its end. */
 import { expect, it } from 'vitest';
-import { readFullRecords } from '../../../../src/controller/cluster/history/director-records.ts';
-import { verifyState } from '../../../../src/controller/cluster/verify/state-verification.ts';
-import { toReport } from '../../../../src/controller/cluster/verify/verdict.ts';
 import { formatUndoneTrials, listUndoneTrials } from '../../../../src/controller/commands/history/render.ts';
 import { formatStatus } from '../../../../src/controller/commands/status/render.ts';
 import { findProblems } from '../../../../src/controller/commands/top/cluster-verifier.ts';
+import { verifyState } from '../../../../src/controller/judge/verify/state-verification.ts';
+import { toReport } from '../../../../src/controller/judge/verify/verdict.ts';
+import { readFullRecords } from '../../../../src/controller/reach/records/director-records.ts';
 import { SimulatedHost } from '../../cluster/simulated-host.ts';
-import { loadConfig, view } from '../../cluster/verify/director-views.ts';
 import { digest } from '../../host/operations/host-facts-fixture.ts';
+import { loadConfig, view } from '../../judge/verify/director-views.ts';
 
 const { at, config } = view('lb2').state;
 const confirmed = { generation: config.generation, hash: config.hash };

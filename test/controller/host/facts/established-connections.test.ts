@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { withoutProbes } from '../../../../src/controller/cluster/failover/unsynced-connections.ts';
 import {
   type Endpoint,
   establishedFact,
   findUnsyncedConnections,
 } from '../../../../src/controller/host/facts/established-connections.ts';
+import { withoutProbes } from '../../../../src/controller/steps/failover/unsynced-connections.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import { toKernelAddress } from '../../../../src/model/ipvs-connection.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { listPathWarnings } from '../../../../src/controller/cluster/plan/path-warnings.ts';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
 import { findCapture } from '../../../../src/controller/host/operations/captured-traffic.ts';
+import { listPathWarnings } from '../../../../src/controller/judge/plan/path-warnings.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';
 

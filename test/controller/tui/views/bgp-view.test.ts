@@ -5,7 +5,7 @@ import {
   isServingKnown,
   updateCluster,
 } from '../../../../src/controller/tui/data/live-cluster-state.ts';
-import { buildState, DOWN, WITHDRAWN } from '../../cluster/announcement/announcer-fixture.ts';
+import { buildState, DOWN, WITHDRAWN } from '../../steps/take-out/announcer-fixture.ts';
 import { createCluster } from '../cluster-fixture.ts';
 import { ONE_SERVICE, pressKeys, renderText } from '../screen-fixture.ts';
 

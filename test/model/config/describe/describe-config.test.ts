@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { reconstructTopology, unmaskTopology } from '../../../../src/controller/cluster/history/topology-text.ts';
 import { serializeConfigForHash } from '../../../../src/controller/host/desired/agent-config.ts';
+import { reconstructTopology, unmaskTopology } from '../../../../src/controller/reach/records/topology-text.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 
 const ROOT = new URL('../../../../', import.meta.url).pathname;

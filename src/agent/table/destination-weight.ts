@@ -1,0 +1,94 @@
+/** Decides the weight of one destination, and what happens to its connections. Does no I/O. */
+import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../model/destination-label.ts';
+import { findOverride } from '../overrides/weight-override.ts';
+import { computeRampedWeight } from './slow-start.ts';
+import { quiescesRealservers } from './sorry-server.ts';
+import type { RealserverHealth, ServicePolicy, TableInputs } from './table-inputs.ts';
+
+export interface DestinationWeight {
+  readonly weight: number;
+  /** The weight after a slow start. Absent without `slow_start`, and for a weight that an operator has set. */
+  readonly fullWeight?: number;
+  /**
+   * - `removed`: it is deleted at once.
+   * - `leaving`: it is deleted when its connections have ended.
+   * - `reset`: its connections are ended.
+   * - `suspect`: it has weight 0 only for a moment.
+   */
+  readonly fate?: 'removed' | 'leaving' | 'reset' | 'suspect';
+}
+
+interface Traits {
+  /** Whether clients keep using a realserver with weight 0. */
+  readonly isSticky: boolean;
+  readonly scale: number;
+}
+
+const UNUSED = { weight: 0 };
+
+export function decideWeight(
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  { getHealth, overrides, wallMs, defersReset }: TableInputs,
+  policy: ServicePolicy,
+  { isSticky, scale }: Traits,
+): DestinationWeight {
+  const name = getDestinationLabel(service, destination);
+  const health = getHealth(service.name, name);
+  const override = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
+  const isDrained = override === 0;
+  const isAlive = isUp(service, health) || policy.isFailOpen(name);
+  const fate =
+    (isAlive ? undefined : chooseFailAction(service, health, isSticky, isDrained)) ??
+    chooseFailBackAction(service, destination, policy, isDrained);
+  if (fate !== undefined)
+    return mayWait(service, fate) && defersReset?.(service, destination) ? UNUSED : { weight: 0, fate };
+  if (policy.isSorryActive) return yieldToSorryServer(service, isDrained);
+  if (!isAlive || policy.isWaiting(name)) return UNUSED;
+  if (policy.isSuspect(name)) return { weight: 0, fate: 'suspect' };
+  if (override !== undefined) return { weight: override * scale };
+  return ramp((health.weight ?? destination.weight) * scale, policy.servedMs(name), service);
+}
+
+function isUp({ start }: ServiceConfig, { verdict, lacksRole }: RealserverHealth): boolean {
+  return verdict === 'up' || (verdict === 'unknown' && start === 'up' && !lacksRole);
+}
+
+/** A removal that `on_fail` has not asked for is that of UDP flows, which weight 0 does not move. */
+function mayWait({ onFail }: ServiceConfig, fate: 'removed' | 'reset'): boolean {
+  return fate === 'reset' || onFail.action === 'remove';
+}
+
+function yieldToSorryServer(service: ServiceConfig, isDrained: boolean): DestinationWeight {
+  return quiescesRealservers(service) || isDrained ? UNUSED : { weight: 0, fate: 'leaving' };
+}
+
+function ramp(fullWeight: number, servedMs: number, { slowStartMs }: ServiceConfig): DestinationWeight {
+  if (slowStartMs === 0) return { weight: fullWeight };
+  return { weight: computeRampedWeight(fullWeight, servedMs, slowStartMs), fullWeight };
+}
+
+function chooseFailAction(
+  { onFail: { action, afterMs } }: ServiceConfig,
+  { verdict, forMs, hasFailed, mayBeHealthy }: RealserverHealth,
+  isSticky: boolean,
+  isDrained: boolean,
+): 'removed' | 'reset' | undefined {
+  if (verdict !== 'down' || mayBeHealthy) return undefined;
+  if (action === 'reset') return hasFailed && forMs >= afterMs ? 'reset' : undefined;
+  // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
+  // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
+  const isDue = action === 'remove' ? forMs >= afterMs : isSticky;
+  return isDue && (!isDrained || isSticky) ? 'removed' : undefined;
+}
+
+/** A drain lets the connections end by themselves, also those of a standby. */
+function chooseFailBackAction(
+  { failBack }: ServiceConfig,
+  { standby }: DestinationConfig,
+  { hasFailedBack }: ServicePolicy,
+  isDrained: boolean,
+): 'reset' | undefined {
+  return standby && !isDrained && hasFailedBack && failBack?.connections === 'reset' ? 'reset' : undefined;
+}

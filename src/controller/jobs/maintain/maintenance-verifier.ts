@@ -1,0 +1,89 @@
+/** Uses the cluster verification to decide whether a host may return to service after maintenance. */
+import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+import { isUnanswered } from '../../judge/verify/verdict.ts';
+import {
+  type ClusterAccess,
+  verifyCluster,
+  verifyClusterPaths,
+  verifyOutcome,
+} from '../../judge/verify/verify-cluster.ts';
+import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
+
+export interface MaintenanceVerifier {
+  /** Tests the paths to a drained realserver through every director. */
+  verifyRealserver(target: DrainTarget): Promise<readonly VerificationFinding[]>;
+  /** Returns the failures that would affect clients if this director were MASTER. */
+  verifyDirector(director: string): Promise<readonly VerificationFinding[]>;
+  /** Returns the findings of all directors, whether they serve clients or not. */
+  listFindings(): Promise<readonly VerificationFinding[]>;
+  verifyCluster(): Promise<VerificationReport>;
+}
+
+/**
+ * Runs `work` with connections to the directors and to realservers.
+ * @param realservers - null for all realservers
+ */
+export type WithAccess = <Result>(
+  realservers: readonly string[] | null,
+  work: (access: ClusterAccess) => Promise<Result>,
+) => Promise<Result>;
+
+export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVerifier {
+  const listFindings = () => withAccess(null, async (access) => (await verifyCluster(access)).findings);
+  return {
+    listFindings,
+    verifyRealserver: (target) => withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target)),
+    verifyDirector: async (director) => findOwnFailures(await listFindings(), director),
+    verifyCluster: () =>
+      withAccess(null, (access) =>
+        verifyOutcome(access, {}, { required: access.config.directors.map(({ name }) => name) }),
+      ),
+  };
+}
+
+/** Tests the paths to a realserver through every director. A failure that concerns no realserver is left out. */
+export async function verifyDrainedRealserver(
+  access: ClusterAccess,
+  { realserver, services }: DrainTarget,
+): Promise<VerificationFinding[]> {
+  const directors = access.config.directors.map(({ name }) => name);
+  const findings = await verifyClusterPaths(access, { directors, services, realservers: [realserver] });
+  return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
+}
+
+/**
+ * Returns the failures of one director. A service failure that also occurs on another director is left out, because
+ * this director is not its cause.
+ */
+export function findOwnFailures(findings: readonly VerificationFinding[], director: string): VerificationFinding[] {
+  const failures = findings.filter(hasNotPassed);
+  const isShared = ({ code, service, realserver }: VerificationFinding): boolean =>
+    service !== null &&
+    failures.some(
+      (other) =>
+        other.director !== director &&
+        other.code === code &&
+        other.service === service &&
+        other.realserver === realserver,
+    );
+  return failures.filter((finding) => (finding.director ?? director) === director && !isShared(finding));
+}
+
+function hasNotPassed(finding: VerificationFinding): boolean {
+  return finding.severity === 'failure' || isUnanswered(finding);
+}
+
+export interface HostProblem {
+  readonly why: string;
+  readonly hints: readonly string[];
+}
+
+/** Describes the failed and the unanswered tests among the findings, or returns null if there are none. */
+export function summarizeFailures(findings: readonly VerificationFinding[]): HostProblem | null {
+  const failures = findings.filter(hasNotPassed);
+  if (failures.length === 0) return null;
+  return {
+    why: [...new Set(failures.map(({ message }) => message))].join('; '),
+    hints: [...new Set(failures.flatMap(({ hints }) => hints))],
+  };
+}

@@ -1,0 +1,195 @@
+/**
+ * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
+ * The controller itself resolves the DNS names and connects to the VIP and port of each service.
+ */
+
+import { randomInt } from 'node:crypto';
+import { resolve4, resolve6 } from 'node:dns/promises';
+import { connect as dial } from 'node:net';
+import { posix } from 'node:path';
+import { type Address, formatEndpoint } from '../../../model/address.ts';
+import type { Config } from '../../../model/config/config.ts';
+import { hasSeveralPorts } from '../../../model/config/listeners.ts';
+import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
+import type { DesiredHost } from '../../host/desired/desired-host.ts';
+import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
+import { listOperationDiffs } from '../../host/operations/host-changes.ts';
+import { createAgentClient, createDialer } from '../../reach/agent-client/client.ts';
+import { readDirector, toDirectorView } from '../../reach/read-director.ts';
+import type { HostSnapshot } from '../../reach/read-hosts.ts';
+import { getSystem } from '../../system.ts';
+import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
+import { listPathWarnings } from '../plan/path-warnings.ts';
+import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
+import { toFinding } from '../verify/path-finding.ts';
+import { verifyPaths } from '../verify/path-verification.ts';
+import { verifyState } from '../verify/state-verification.ts';
+import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
+import { fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
+
+/** The folders in which the agent stores its state. */
+const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
+
+/** @param service - the only service whose paths are verified, or null for all services */
+export async function collectEvidence(
+  config: Config,
+  view: ClusterSnapshot,
+  service: string | null,
+): Promise<ClusterEvidence> {
+  const { hostSnapshots, shared } = view;
+  const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
+  const [readings, names, verified] = await Promise.all([
+    Promise.all(
+      hostSnapshots.flatMap((snapshot) => {
+        const plan = plans.get(snapshot.target.wanted.host);
+        return plan === undefined ? [] : [collectHostEvidence(snapshot, plan, view)];
+      }),
+    ),
+    resolveDnsNames(config),
+    verify(config, view, service),
+  ]);
+  const hosts = readings.map(({ value }) => value);
+  const verification = [...verified, ...readings.flatMap(({ unverified }) => unverified)];
+  // This comes last, because a NAT on the way may make the test connections look like served clients.
+  return { config, hosts, names, answers: await probeListeners(config), verification };
+}
+
+async function verify(
+  config: Config,
+  { hostSnapshots }: ClusterSnapshot,
+  service: string | null,
+): Promise<VerificationFinding[]> {
+  const reachable = hostSnapshots.filter((snapshot) => 'facts' in snapshot);
+  const views = hostSnapshots
+    .filter(({ target }) => target.wanted.director !== null)
+    .map(({ target: { wanted }, ...read }) =>
+      'facts' in read
+        ? toDirectorView(wanted.host, read.facts.agent)
+        : { director: wanted.host, silence: 'it cannot be reached' },
+    );
+  const paths = await verifyPaths({
+    connections: new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection])),
+    directors: views.filter(isRead).map(({ director }) => director),
+    countsPastTraffic: true,
+    ...(service === null ? {} : { services: [service] }),
+  });
+  // A realserver that has failed since the first read would otherwise count only as not verified.
+  const isOutdated = paths.some(({ code }) => code === 'path.realserver_unhealthy');
+  const readAgain = (view: DirectorView): DirectorView | Promise<DirectorView> => {
+    const host = reachable.find(({ target }) => target.wanted.host === view.director);
+    if (!isOutdated || host === undefined || !isRead(view)) return view;
+    return readDirector(host.target, host.connection).catch(({ message }: Error) => ({
+      director: view.director,
+      silence: message,
+    }));
+  };
+  const current = await Promise.all(views.map(readAgain));
+  const findings = [...verifyState(config, current), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
+  return findings.filter((finding) => service === null || (finding.service ?? service) === service);
+}
+
+const NO_DIRECTOR = toFinding(null, {
+  code: 'path.not_tested',
+  severity: 'not-verified',
+  message: 'the state and the paths of the cluster were not verified, because no director is selected',
+});
+
+async function collectHostEvidence(
+  snapshot: HostSnapshot,
+  plan: HostPlan,
+  { config, shared, hostSnapshots }: ClusterSnapshot,
+): Promise<HostReading<HostEvidence>> {
+  const { wanted } = snapshot.target;
+  const base = { host: wanted.host, wanted, plan };
+  if (!('facts' in snapshot)) return { value: { ...base, read: null }, unverified: [] };
+  const { facts, connection } = snapshot;
+  const own = facts.network.addresses.map(({ address }) => address);
+  const managedVips = wanted.director?.vips.map(({ address }) => address);
+  // The MAC address of an unmanaged realserver shows whether it is the host that answers for a VIP.
+  const neighbours = managedVips && [
+    ...managedVips,
+    ...(config.externalVips ?? []),
+    ...listUnmanagedRips(config, wanted),
+  ];
+  const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
+  const folders = wanted.director === null ? [] : AGENT_FOLDERS;
+  const [vitals, events] = await Promise.all([
+    readDiagnostics(wanted, connection, { vips, folders }),
+    facts.agent?.state
+      ? fetchRecentEvents(createAgentClient(wanted.host, createDialer(connection)))
+      : { value: [], unverified: [] },
+  ]);
+  const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
+  // Omit the plan's path warnings, because the verification reports the same faults as problems.
+  const repeated = listPathWarnings(
+    snapshot,
+    hostSnapshots.filter(({ target }) => target.wanted.director !== null),
+  );
+  const warnings = plan.warnings.filter((warning) => !repeated.includes(warning));
+  const read = { facts, vitals: vitals.value, differences, events: events.value };
+  return {
+    value: { ...base, plan: { ...plan, warnings }, read },
+    unverified: [...vitals.unverified, ...events.unverified],
+  };
+}
+
+function listUnmanagedRips({ realservers }: Config, { onLink }: DesiredHost): Address[] {
+  return realservers.flatMap(({ unmanaged, rips }) => (unmanaged ? rips.filter((rip) => onLink.includes(rip)) : []));
+}
+
+async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names']> {
+  const found = Object.keys(dns).map(async (name) => {
+    const lookups = await Promise.allSettled([resolve4(name), resolve6(name)]);
+    const addresses = lookups.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const reason = lookups.flatMap((result) =>
+      result.status === 'rejected' ? [(result.reason as Error).message] : [],
+    )[0];
+    return [name, addresses.length > 0 ? addresses : (reason ?? 'no address records')] as const;
+  });
+  return Object.fromEntries(await Promise.all(found));
+}
+
+/**
+ * Opens a test connection to the VIP and port of each TCP service. No request is sent, because the application protocol
+ * is unknown.
+ */
+async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
+  const listeners = services.flatMap(({ name, listen }) =>
+    listen
+      .filter((listener) => listener.protocol === 'tcp' && !hasSeveralPorts(listener))
+      .map((listener) => ({ service: name, ...listener })),
+  );
+  const { tryConnect: connect = tryConnect } = getSystem();
+  return Promise.all(
+    listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
+      service,
+      listener: formatEndpoint(address, port),
+      ...(await connect(address, port)),
+    })),
+  );
+}
+
+const MAX_PROBED_LISTENERS = 50;
+
+function tryConnect(
+  host: Address,
+  port: number,
+  localPort = TEST_CONNECTION_PORTS.first + randomInt(TEST_CONNECTION_PORTS.count),
+): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
+  return new Promise((resolve) => {
+    const socket = dial({ host, port, timeout: 2_000, ...(localPort && { localPort }) });
+    const end =
+      (error: string | null, isRefused = false) =>
+      (): void => {
+        socket.destroy();
+        resolve({ error, isRefused });
+      };
+    socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
+    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+      if (localPort && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')) resolve(tryConnect(host, port, 0));
+      else end(message, code === 'ECONNREFUSED')();
+    });
+  });
+}

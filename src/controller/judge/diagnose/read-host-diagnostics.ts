@@ -1,0 +1,91 @@
+/** Reads what only `lvsctl doctor` needs from one host. A failed read becomes a "not verified" finding. */
+
+import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
+import type { VerificationFinding } from '../../../model/status/verification.ts';
+import type { DesiredHost } from '../../host/desired/desired-host.ts';
+import { type DiagnosticsQuery, diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
+import type { AgentClient } from '../../reach/agent-client/client.ts';
+import { getSystem } from '../../system.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import { describeError } from '../verify/path-finding.ts';
+
+const TIMEOUT_MS = 20_000;
+/** The maximum age of the events that are used. They reveal problems that the agent has already corrected. */
+const RECENT_MS = 600_000;
+
+export interface HostReading<Value> {
+  /** Empty or incomplete if `unverified` has an entry. */
+  readonly value: Value;
+  readonly unverified: readonly VerificationFinding[];
+}
+
+export async function readDiagnostics(
+  { host, director }: Pick<DesiredHost, 'host' | 'director'>,
+  connection: Pick<Connection, 'runScript'>,
+  query: DiagnosticsQuery,
+): Promise<HostReading<HostDiagnostics>> {
+  const subject = director === null ? { realserver: host } : { director: host };
+  const fail = (cause: string): HostReading<HostDiagnostics> => ({
+    value: diagnosticsFact.parse(''),
+    unverified: [
+      toUnverified(
+        subject,
+        'host.diagnostics_not_read',
+        `cannot check the disks, conntrack table, interfaces and ARP answers on ${host}: ${cause}`,
+        `check the load on ${host} and that df, ss and ip answer there, then run lvsctl doctor again`,
+      ),
+    ],
+  });
+  try {
+    const step = { name: diagnosticsFact.name, text: diagnosticsFact.script(query) };
+    const [result] = (await connection.runScript([step], { timeoutMs: TIMEOUT_MS, cutsOutput: true })).steps;
+    if (result?.exitCode !== 0) return fail(`a command failed: ${result?.stderr.trim().slice(0, 200) || 'no message'}`);
+    if (result.truncated) return fail('the output is too long');
+    const value = diagnosticsFact.parse(result.stdout);
+    const unverified = value.unmeasuredFolders.map((folder) =>
+      toUnverified(
+        subject,
+        'host.disk_not_read',
+        `cannot check the free space of ${folder} on ${host}: df gave no result`,
+        `to see the error, run on ${host}: df -Pk ${folder}`,
+      ),
+    );
+    return { value, unverified };
+  } catch (error) {
+    return fail(describeError(error));
+  }
+}
+
+export async function fetchRecentEvents(
+  client: Pick<AgentClient, 'director' | 'stream'>,
+  signal: AbortSignal = getSystem().abortAfter(TIMEOUT_MS),
+): Promise<HostReading<AgentEvent[]>> {
+  const events: AgentEvent[] = [];
+  let cause: string | null = null;
+  try {
+    for await (const line of client.stream('/v1/events', { signal })) {
+      const event = agentEvent.safeParse(line);
+      if (event.success) events.push(event.data);
+    }
+  } catch (error) {
+    cause = describeError(error);
+  }
+  // An aborted stream ends without an error.
+  if (signal.aborted) cause = `its agent did not send its events within ${TIMEOUT_MS / 1000} s`;
+  const oldest = Math.max(events.at(-1)?.at ?? 0, getSystem().wall()) - RECENT_MS;
+  const value = events.filter(({ at }) => at >= oldest);
+  if (cause === null) return { value, unverified: [] };
+  const message = `cannot check whether another program changed the IPVS table on ${client.director}: ${cause}`;
+  const hint = `on ${client.director}: journalctl -u lvs-agent -n 50`;
+  return { value, unverified: [toUnverified({ director: client.director }, 'host.events_not_read', message, hint)] };
+}
+
+function toUnverified(
+  subject: { readonly director: string } | { readonly realserver: string },
+  code: string,
+  message: string,
+  hint: string,
+): VerificationFinding {
+  const noSubject = { director: null, instance: null, service: null, realserver: null };
+  return { code, severity: 'not-verified', ...noSubject, ...subject, message, hints: [hint] };
+}

@@ -1,0 +1,128 @@
+/** Loads the topology file, so that all commands use the same search path, messages and exit code. */
+import { globSync, realpathSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { Config } from '../../model/config/config.ts';
+import { type FileProblem, type IncludedFiles, isGlob } from '../../model/config/include/read-topology-tree.ts';
+import { type LoadedTopology, loadTopology } from '../../model/config/load-topology.ts';
+import { createErrorAt, formatProblem, type Problem } from '../../model/config/validation-problem.ts';
+import { escapeControlChars } from '../output/escape-control-characters.ts';
+import { EXIT } from '../output/exit-code.ts';
+import { Failure } from '../output/expected-error.ts';
+import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
+import { describeFileError, readTextFile, TextFileError } from '../read-text-file.ts';
+
+export { describeFileError };
+
+export interface TopologyOptions extends GlobalOptions {
+  /**
+   * The path of the topology file, from the positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, or to
+   * ./topology.yaml if that variable is not set.
+   */
+  readonly topology?: string | undefined;
+}
+
+export function getTopologyPath(options: TopologyOptions, environment: NodeJS.ProcessEnv = process.env): string {
+  return options.topology ?? environment['LVSCTL_TOPOLOGY'] ?? 'topology.yaml';
+}
+
+/**
+ * Reads and validates the topology file. Validation errors are not thrown, but returned as `problems`.
+ * @throws Failure (bad input) if the file cannot be read
+ */
+export async function loadTopologyFile(
+  options: TopologyOptions,
+): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
+  const file = getTopologyPath(options);
+  let text: string;
+  try {
+    text = readTextFile(file, 'yaml');
+  } catch (error) {
+    if (error instanceof TextFileError && error.position !== null)
+      return { file, problems: [{ file, ...createErrorAt(error.position, error.message) }] };
+    const hint =
+      options.topology === undefined
+        ? 'specify a topology with -t FILE or $LVSCTL_TOPOLOGY, or create one with `lvsctl init`'
+        : 'check the path, or create a topology with `lvsctl init`';
+    const hints = error instanceof TextFileError ? [] : [hint];
+    const reason = describeFileError(error as NodeJS.ErrnoException);
+    throw new Failure(EXIT.badInput, `cannot read the topology ${file}: ${reason}`, hints, { cause: error });
+  }
+  return { file, ...loadTopology(text, file, dirname(resolve(file)), createIncludedFiles(resolve(file))) };
+}
+
+/**
+ * Loads and validates the topology. Prints problems and warnings on stderr.
+ * @throws Failure (bad input) if the topology is invalid or uses keys that this version does not support
+ */
+export async function readTopology(options: TopologyOptions): Promise<Config> {
+  return (await readTopologySource(options)).config;
+}
+
+/** A valid topology, as text and as the configuration that the text describes. */
+export interface TopologySource {
+  readonly text: string;
+  readonly config: Config;
+}
+
+/** Like {@link readTopology}, but also returns the text, with the included files merged into it. */
+export async function readTopologySource(options: TopologyOptions): Promise<TopologySource> {
+  const output = createOutput(options);
+  const loaded = await loadTopologyFile(options);
+  if ('problems' in loaded) throw reportInvalidFile(loaded.file, loaded.problems, output);
+  if (output.verbosity >= 0) printProblems(loaded.warnings, output);
+  const { inventory } = loaded.config;
+  const config = { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
+  return { text: loaded.text, config };
+}
+
+/** Prints problems on stderr, one per line, in the `file:line:column` format of compilers. */
+export function printProblems(problems: readonly Problem[], output: Output): void {
+  for (const problem of problems) output.messages.write(`${escapeControlChars(formatProblem(problem))}\n`);
+}
+
+/** Prints the problems and returns a Failure that gives the number of errors. */
+export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
+  printProblems(problems, output);
+  const errors = problems.filter(({ severity }) => severity === 'error').length;
+  return new Failure(EXIT.badInput, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
+}
+
+function createIncludedFiles(mainFile: string): IncludedFiles {
+  const locate = (path: string): string => (path === '' ? mainFile : resolve(dirname(mainFile), path));
+  return {
+    find(pattern, folder) {
+      const expanded = pattern.replace(/^~(?=\/)/, homedir);
+      const toPath = (match: string): string => (isAbsolute(match) ? match : join(folder, match));
+      if (!isGlob(pattern)) return [toPath(expanded)];
+      try {
+        const paths = globSync(expanded, { cwd: locate(folder) }).map(toPath);
+        // A broken link is kept, so that it is reported.
+        return paths.filter((path) => !statSync(locate(path), { throwIfNoEntry: false })?.isDirectory());
+      } catch (error) {
+        return toFileProblem(error);
+      }
+    },
+    identify(path) {
+      try {
+        return realpathSync.native(locate(path));
+      } catch {
+        return locate(path);
+      }
+    },
+    read(path) {
+      try {
+        return readTextFile(locate(path), 'yaml');
+      } catch (error) {
+        return toFileProblem(error);
+      }
+    },
+  };
+}
+
+function toFileProblem(error: unknown): FileProblem {
+  const position = error instanceof TextFileError ? error.position : null;
+  const { code } = error as NodeJS.ErrnoException;
+  const hint = code === 'EISDIR' ? '; to include its files, add /*.yaml' : '';
+  return { message: describeFileError(error as NodeJS.ErrnoException) + hint, ...(position !== null && { position }) };
+}
