@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { VerificationFinding } from '../../src/model/status/verification.ts';
+import type { Finding } from '../../src/model/finding.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { eventually } from '../wait.ts';
 import { lvsctl, sh, situationPath } from './cluster-commands.ts';
@@ -27,7 +27,7 @@ async function runDoctor(topology = TOPOLOGY) {
   if (stdout === '') throw new Error(stderr);
   const { findings, verification = [] } = JSON.parse(stdout);
   const problems = findings.filter(({ severity }: { severity: string }) => severity === 'problem');
-  const codes = verification.map(({ code, director, realserver }: VerificationFinding) =>
+  const codes = verification.map(({ code, director, realserver }: Finding) =>
     `${code} ${director} ${realserver ?? ''}`.trim(),
   );
   return { exitCode, problems: problems.map(({ what }: { what: string }) => what), codes, text: stdout };

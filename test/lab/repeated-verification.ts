@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { findingSchema } from '../../src/model/status/finding-schema.ts';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
-import { verificationFinding } from '../../src/model/status/verification.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
@@ -65,7 +65,7 @@ export async function expectVerifiedUnderLoad(lab: Lab, topology: string, urls: 
     for (let round = 1; round <= ROUNDS; round++) {
       const { stdout, stderr } = await lvsctl(lab, ['doctor', path, '--json']);
       expect(stdout, stderr).not.toBe('');
-      const findings = verificationFinding.array().parse(JSON.parse(stdout).verification);
+      const findings = findingSchema.array().parse(JSON.parse(stdout).verification);
       const unexpected = findings.filter(({ code }) => code !== UNVERIFIABLE_IN_LAB);
       expect(unexpected, `verification ${round} of ${ROUNDS}: ${JSON.stringify(unexpected)}`).toEqual([]);
     }

@@ -1,4 +1,5 @@
 /** Compares lvsctl's verdicts on real firewalls with what real packets show, and tests `firewall: manage` on them. */
+
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
@@ -15,6 +16,7 @@ import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
 import { getDefaultTimeoutMs } from '../../src/controller/transport/ssh/root-shell.ts';
 import { CONTEXT } from '../controller/host/operations/host-facts-fixture.ts';
+import { messagesOf } from '../finding-messages.ts';
 import {
   type FirewalledDirector,
   START_FIREWALLD,
@@ -83,7 +85,7 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
     await director.sh('iptables -P INPUT DROP; iptables -A INPUT -s 192.0.2.0/24 -p tcp --dport 80 -j ACCEPT');
     const opened = await openWithScript(director);
     expect(await findDroppedTraffic(director)).toMatchObject([{ port: 80 }]);
-    expect(listFirewallWarnings(LB1, await director.readFacts({ opened }))).toEqual([
+    expect(messagesOf(listFirewallWarnings(LB1, await director.readFacts({ opened })))).toEqual([
       expect.stringContaining('may block tcp port 80 (service dr)'),
     ]);
   });
@@ -142,30 +144,36 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       await director.sh('ufw allow from 10.77.0.254');
       const facts = await director.readFacts({ opened: rules });
       expect(listAcceptRules(LB1, facts)).toEqual(rules);
-      expect(listFirewallProblems(CHECKED, facts).join()).toContain('protocol 112 from 10.77.1.12 (VRRP)');
+      expect(messagesOf(listFirewallProblems(CHECKED, facts)).join()).toContain('protocol 112 from 10.77.1.12 (VRRP)');
     });
 
     it('is opened by the commands that check prints, also after ufw has loaded its files again', async () => {
       onTestFinished(reset);
       await director.sh('ufw allow 80/tcp');
-      const problems = listFirewallProblems(CHECKED, await director.readFacts());
+      const problems = messagesOf(listFirewallProblems(CHECKED, await director.readFacts()));
       expect(problems[0]).toContain('the firewall (ufw, IPv4)');
       await paste(director, problems);
       expect(await findDroppedTraffic(director)).toEqual([]);
       await director.sh('ufw disable; ufw --force enable');
       expect(await findDroppedTraffic(director)).toEqual([]);
       const facts = await director.readFacts();
-      expect([listFirewallProblems(CHECKED, facts), listFirewallWarnings(CHECKED, facts)]).toEqual([[], []]);
+      expect([
+        messagesOf(listFirewallProblems(CHECKED, facts)),
+        messagesOf(listFirewallWarnings(CHECKED, facts)),
+      ]).toEqual([[], []]);
     });
 
     it('only gets a warning from check if it drops nothing but ICMP errors', async () => {
       onTestFinished(reset);
       const [errors, others] = [true, false].map((is) => LB1.inbound.filter(({ icmpError }) => !!icmpError === is));
-      await paste(director, listFirewallProblems({ ...CHECKED, inbound: others }, await director.readFacts()));
+      await paste(
+        director,
+        messagesOf(listFirewallProblems({ ...CHECKED, inbound: others }, await director.readFacts())),
+      );
       expect(await findDroppedTraffic(director)).toEqual(errors);
       const facts = await director.readFacts();
-      expect(listFirewallProblems(CHECKED, facts)).toEqual([]);
-      const warnings = listFirewallWarnings(CHECKED, facts);
+      expect(messagesOf(listFirewallProblems(CHECKED, facts))).toEqual([]);
+      const warnings = messagesOf(listFirewallWarnings(CHECKED, facts));
       expect(warnings).toEqual(['ICMP type 3', 'ICMPv6 type 2'].map((text) => expect.stringContaining(text)));
       await paste(director, warnings);
       expect(await findDroppedTraffic(director)).toEqual([]);
@@ -178,7 +186,9 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       await director.sh('rm /usr/sbin/iptables-nft; ln -s /usr/bin/false /usr/sbin/iptables-nft');
       const facts = await director.readFacts({ opened: rules });
       expect(listAcceptRules(LB1, facts)).toEqual(rules);
-      expect(listFirewallWarnings(LB1, facts)[0]).toContain('cannot read the firewall (iptables-nft, filter)');
+      expect(messagesOf(listFirewallWarnings(LB1, facts))[0]).toContain(
+        'cannot read the firewall (iptables-nft, filter)',
+      );
     });
   });
 
@@ -227,7 +237,7 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       expect(await findDroppedTraffic(director, FROM_STRANGER)).toEqual(FROM_STRANGER);
       await expectTrueVerdicts(director);
       expect(await converge(LB1, rules)).toEqual({ rules, commands: [] });
-      expect(listFirewallProblems(CHECKED, await director.readFacts({ opened: rules })).join()).toContain(
+      expect(messagesOf(listFirewallProblems(CHECKED, await director.readFacts({ opened: rules }))).join()).toContain(
         'would remove',
       );
       await converge(CHECKED, rules);
@@ -260,7 +270,7 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       const { rules } = await converge(withTraffic(HTTP), wide.rules);
       onTestFinished(() => converge(CHECKED, rules));
       expect(await findDroppedTraffic(director, [HTTP, { ...HTTP, port: 90 }])).toMatchObject([{ port: 90 }]);
-      expect(listFirewallProblems({ ...CHECKED, inbound: [HTTP] }, facts).join()).toContain('would remove');
+      expect(messagesOf(listFirewallProblems({ ...CHECKED, inbound: [HTTP] }, facts)).join()).toContain('would remove');
     });
 
     it.runIf(inject('soak'))('only warns with check if the rules of another cluster open a port', async () => {
@@ -271,9 +281,11 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       const facts = await director.readFacts({ opened, shares });
       const checked = { ...CHECKED, inbound: [HTTP] };
       expect(listCommands(checked, facts)).toEqual([]);
-      expect(listFirewallProblems(checked, facts)).toEqual([]);
-      expect(listFirewallWarnings(checked, facts)).toEqual([expect.stringContaining('belong to the cluster other')]);
-      expect(listFirewallWarnings(withTraffic(HTTP), facts)).toEqual([]);
+      expect(messagesOf(listFirewallProblems(checked, facts))).toEqual([]);
+      expect(messagesOf(listFirewallWarnings(checked, facts))).toEqual([
+        expect.stringContaining('belong to the cluster other'),
+      ]);
+      expect(messagesOf(listFirewallWarnings(withTraffic(HTTP), facts))).toEqual([]);
     });
 
     it.runIf(inject('soak')).each([
@@ -306,14 +318,18 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
 
     it('needs its kernel modules for connections, but only gets a warning if ICMP errors alone need one', async () => {
       const readWithout = (name) => director.readFacts({ firewallSupport: { absentModules: [name] } });
-      expect(checkPrograms(LB1, await readWithout('xt_CT'), null)).toEqual([expect.stringContaining('missing: xt_CT')]);
+      expect(messagesOf(checkPrograms(LB1, await readWithout('xt_CT'), null))).toEqual([
+        expect.stringContaining('missing: xt_CT'),
+      ]);
       const facts = await readWithout('xt_u32');
-      expect(checkPrograms(SHARING_LB1, facts, null)).toEqual([]);
+      expect(messagesOf(checkPrograms(SHARING_LB1, facts, null))).toEqual([]);
       expect(JSON.stringify(listAcceptRules(SHARING_LB1, facts))).not.toContain('u32');
-      expect(listFirewallWarnings(SHARING_LB1, facts).join()).toMatch(/large answers hang.*module xt_u32/);
+      expect(messagesOf(listFirewallWarnings(SHARING_LB1, facts)).join()).toMatch(/large answers hang.*module xt_u32/);
       const rhel = { ...facts, system: { ...facts.system, distribution: ['rhel'], kernel: '5.14.0-503.el9.x86_64' } };
-      expect(listFirewallWarnings(SHARING_LB1, rhel).join()).toMatch(/large answers hang.*no package has xt_u32/);
-      const advice = listFirewallProblems({ ...SHARING_LB1, opens: false }, rhel).join();
+      expect(messagesOf(listFirewallWarnings(SHARING_LB1, rhel)).join()).toMatch(
+        /large answers hang.*no package has xt_u32/,
+      );
+      const advice = messagesOf(listFirewallProblems({ ...SHARING_LB1, opens: false }, rhel)).join();
       expect(advice).toMatch(/no package has xt_u32.*--notrack/s);
       expect(advice).not.toMatch(/dnf install|-m u32/);
     });
@@ -324,10 +340,12 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       const earlier = { ...LB1, inbound: LB1.inbound.filter(({ icmpError }) => icmpError) };
       const { rules: opened } = await converge(earlier);
       onTestFinished(() => converge(CHECKED, opened));
-      expect(listFirewallWarnings(sharing, await director.readFacts({ opened }))).toEqual([]);
+      expect(messagesOf(listFirewallWarnings(sharing, await director.readFacts({ opened })))).toEqual([]);
       const facts = await director.readFacts({ opened, firewallSupport: { absentModules: ['xt_u32'] } });
-      expect(listFirewallWarnings(earlier, facts)).toEqual([]);
-      expect(listFirewallWarnings(sharing, facts).join()).toMatch(/after the apply.*large answers hang.*module xt_u32/);
+      expect(messagesOf(listFirewallWarnings(earlier, facts))).toEqual([]);
+      expect(messagesOf(listFirewallWarnings(sharing, facts)).join()).toMatch(
+        /after the apply.*large answers hang.*module xt_u32/,
+      );
       await run(listCommands(sharing, facts));
       expect(await findDroppedTraffic(director, inbound)).not.toEqual([]);
     });
@@ -352,7 +370,10 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
         await converge(CHECKED, rules);
       });
       const rules = listAcceptRules({ ...LB1, inbound }, await director.readFacts());
-      await paste(director, listFirewallProblems({ ...CHECKED, inbound }, await director.readFacts())).catch(() => {});
+      await paste(
+        director,
+        messagesOf(listFirewallProblems({ ...CHECKED, inbound }, await director.readFacts())),
+      ).catch(() => {});
       await expect(converge({ ...LB1, inbound })).rejects.toThrow('COMMAND_FAILED');
       expect(await director.sh('cat /etc/firewalld/direct.xml || :')).not.toContain('notrack');
     });
@@ -361,11 +382,11 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       'is opened by the commands that check prints, and keeps or loses its rules while it is stopped',
       async () => {
         const rules = listAcceptRules(LB1, await director.readFacts());
-        const problems = listFirewallProblems(CHECKED, await director.readFacts());
+        const problems = messagesOf(listFirewallProblems(CHECKED, await director.readFacts()));
         expect(problems[0]).toContain('the firewall (firewalld');
         await paste(director, problems);
         expect(await findDroppedTraffic(director)).toEqual([]);
-        expect(listFirewallProblems(CHECKED, await director.readFacts())).toEqual([]);
+        expect(messagesOf(listFirewallProblems(CHECKED, await director.readFacts()))).toEqual([]);
         await director.sh(STOP_FIREWALLD);
         expect(await converge(LB1, rules)).toEqual({ rules, commands: [] });
         await converge(CHECKED, rules);

@@ -17,6 +17,7 @@ import { judgePaths } from '../../src/controller/judge/verify/path-rules.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
+import { messagesOf } from '../finding-messages.ts';
 
 const { config } = storedConfig(
   readFileSync(new URL('../lab/situations/data-path/base.yaml', import.meta.url), 'utf8'),
@@ -192,7 +193,7 @@ it('the plan names a route through a director, also before the realserver has th
       on('web2', answerRoutesFact.script(buildHostQuery(web2, null).answers)),
     );
     const read = (wanted, facts) => ({ target: { wanted }, facts });
-    return listPathWarnings(read(web2, freshFacts({ answerRoutes })), [read(lb1, freshFacts())]);
+    return messagesOf(listPathWarnings(read(web2, freshFacts({ answerRoutes })), [read(lb1, freshFacts())]));
   };
   expect(listWarnings()).toEqual([]);
   on('web2', 'ip route replace default via 10.77.1.11');

@@ -9,6 +9,7 @@ import { findBgpProblems } from '../../src/controller/host/operations/bgp-precon
 import { buildHostQuery } from '../../src/controller/host/operations/required-host-facts.ts';
 import { loadExampleTopology } from '../controller/host/desired/example-topologies.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
+import { messagesOf } from '../finding-messages.ts';
 import { unpackFromSuite } from '../unpack-packages.ts';
 
 it.each([
@@ -26,7 +27,9 @@ it.each([
     env,
   });
   const routingDaemon = { version: routingDaemonFact.parse(stdout).version, running: [] };
-  const problems = findBgpProblems(desired, freshFacts({ routingDaemon })).filter((text) => text.includes('BIRD'));
+  const problems = messagesOf(findBgpProblems(desired, freshFacts({ routingDaemon }))).filter((text) =>
+    text.includes('BIRD'),
+  );
   expect(problems).toEqual(
     works ? [] : [expect.stringMatching(/2.0.8 or later, but this host has BIRD 2.0.7. Set `bfd: false`/)],
   );

@@ -1,6 +1,6 @@
 /** Plays stories in which the directors must agree on who serves, and on the realservers that get the clients. */
 import { describe, expect, it } from 'vitest';
-import { formatPolicyAlarms } from '../../src/model/status/quorum-and-fallback-alarms.ts';
+import { listPolicyAlarms } from '../../src/model/status/quorum-and-fallback-alarms.ts';
 import { listServingReasons } from '../../src/model/status/serving-reasons.ts';
 import { VIP } from './site.ts';
 import { playStory, startCluster } from './story.ts';
@@ -67,7 +67,11 @@ describe('a fail-back', () => {
 
     it('says that the standby waits', async () => {
       const cluster = await startCluster({ ...settings, hasPools: true });
-      const listAlarms = () => cluster.directors[0].supervisor.state().policies.flatMap(formatPolicyAlarms);
+      const listAlarms = () =>
+        cluster.directors[0].supervisor
+          .state()
+          .policies.flatMap(listPolicyAlarms)
+          .map(({ message }) => message);
       cluster.outages.add((name, realserver) => name === 'lb1' && realserver === 'web1');
       await cluster.run(15);
       expect(listAlarms()).toEqual([expect.stringContaining('its clients can fail here, and its standbys wait')]);

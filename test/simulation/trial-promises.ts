@@ -1,6 +1,7 @@
 /** Checks promise 7 of docs/failures.md. It learns of the trials from the requests that lvsctl sends. */
-import { isNotice } from '../../src/controller/judge/verify/state-finding.ts';
+
 import { verifyState } from '../../src/controller/judge/verify/state-verification.ts';
+import { grade } from '../../src/model/finding.ts';
 import type { Cluster } from './cluster.ts';
 
 const TRIAL_LIMIT_MS = 60_000;
@@ -57,7 +58,8 @@ export class TrialPromises {
           ? []
           : own.setup.services.filter((service) => hasPassed(service, checks)),
       earlierUndo: own.supervisor.components.activeConfig.undone,
-      wasClean: isAlike && verifyState(own.stored.config, listViews()).every(isNotice),
+      wasClean:
+        isAlike && verifyState(own.stored.config, listViews()).every((own) => grade(own, 'verify') === 'ignore'),
       aliveMs: time.nowMs,
       confirmation: own.stored.hash === hash && !running ? 'sent' : undefined,
     };

@@ -63,7 +63,7 @@ export class CheckEvents {
       isDown ? 'warning' : 'notice',
       isDown ? 'check.realserver_down' : 'check.realserver_up',
       message,
-      { realserver, service, before },
+      { realserver, service, before, ...(isDown && { error: `${lastError}` }) },
     );
     return `${realserver} is ${verdict}`;
   }

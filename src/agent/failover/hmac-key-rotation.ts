@@ -6,6 +6,7 @@
 
 import { findRenamedInstances, withRenamedKeys } from '../../model/config/renamed-instances.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
@@ -84,7 +85,7 @@ export class KeyRotator {
     });
   }
 
-  alarms(): string[] {
+  alarms(): Finding[] {
     const nowMs = this.#options.clock.now();
     return listLocalInstances(this.#stored).flatMap((instance) => {
       const state = this.#states[instance.name];
@@ -92,7 +93,11 @@ export class KeyRotator {
       if (state === undefined || isSendingWantedKey(state) || nowMs - sinceMs < SYNC_TIMEOUT_MS) return [];
       const missing = this.#findOutdatedPeers(instance);
       return [
-        `${instance.name}: the HMAC change is stuck and advertisements are still ${describeSigning(state)}: ${missing.join(' and ')} has not confirmed the new configuration; run \`lvsctl apply\` on all directors`,
+        hostFinding(
+          'agent.key_rotation',
+          `${instance.name}: the HMAC change is stuck and advertisements are still ${describeSigning(state)}: ${missing.join(' and ')} has not confirmed the new configuration`,
+          `run \`lvsctl apply\` on all directors`,
+        ),
       ];
     });
   }

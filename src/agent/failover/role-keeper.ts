@@ -1,4 +1,6 @@
 /** Runs the rules for the VRRP roles (decisions/) on the view, and carries out their decisions. */
+
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { HoldState } from '../../model/status/agent-state.ts';
 import { AGENT_HOLD_OWNER } from '../../model/status/master-role-blocked-alarm.ts';
 import { takeSnapshot } from '../decisions/agent-view.ts';
@@ -66,25 +68,34 @@ export class RoleKeeper {
     return [...this.#options.holdManager.states, ...own, ...this.#deferrals.values()];
   }
 
-  get alarms(): string[] {
+  get alarms(): Finding[] {
     const { nowMs } = this.#options.view;
     // Different configurations have their own alarm.
     const unheard = [...(this.#rivals?.rivals ?? [])].filter(
       ([, { hold, isUnheard, hasSameConfig }]) => hold && isUnheard && hasSameConfig,
     );
     return [
-      ...this.#refusalRules.alarms,
+      ...this.#refusalRules.alarms.map((text) => hostFinding('agent.rules_failed', text)),
       ...this.#deferrals
         .values()
-        .map(({ instance, reason }) => `${instance} avoids the MASTER role on this director: waiting for ${reason}`),
+        .map(({ instance, reason }) =>
+          hostFinding('agent.role_held', `${instance} avoids the MASTER role on this director: waiting for ${reason}`),
+        ),
       ...this.roles.flatMap(({ instance, action, stranded }) =>
         action === 'stay' && stranded?.isCertain && nowMs - stranded.sinceMs > SHORT_REST_MS
-          ? `${instance} stays MASTER although ${stranded.cause}, because the fault follows the role; look for an overload, or move the role with \`lvsctl failover\``
+          ? hostFinding(
+              'agent.role_held',
+              `${instance} stays MASTER although ${stranded.cause}, because the fault follows the role`,
+              `look for an overload, or move the role with \`lvsctl failover\``,
+            )
           : [],
       ),
-      ...unheard.map(
-        ([instance, { peer }]) =>
-          `${instance} receives no advertisements from ${peer}, which is MASTER; allow VRRP (IP protocol 112, or 51 with AH) between the directors`,
+      ...unheard.map(([instance, { peer }]) =>
+        hostFinding(
+          'agent.adverts_lost',
+          `${instance} receives no advertisements from ${peer}, which is MASTER`,
+          `allow VRRP (IP protocol 112, or 51 with AH) between the directors`,
+        ),
       ),
     ];
   }

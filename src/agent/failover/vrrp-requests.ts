@@ -1,16 +1,23 @@
 /** Forwards operator requests to the VRRP process, and derives status information from its reports. */
 
 import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { Recording, VrrpClient } from './vrrp-client.ts';
 
-const NO_REALTIME_ALARM =
-  'the VRRP process has no real-time priority, so high load can cause a needless failover; with cgroup v1, turn off the CPU controller (CPUAccounting, CPUQuota) in all units, then run `systemctl restart lvs-vrrp`';
-const OVERLOAD_ALARM =
-  'the VRRP process cannot keep up, so advertisements are late and roles can move; raise `advert_interval`, use fewer instances or a faster CPU, or block a flood of VRRP packets';
+const NO_REALTIME_ALARM = hostFinding(
+  'agent.vrrp_late',
+  'the VRRP process has no real-time priority, so high load can cause a needless failover',
+  'with cgroup v1, turn off the CPU controller (CPUAccounting, CPUQuota) in all units, then run `systemctl restart lvs-vrrp`',
+);
+const OVERLOAD_ALARM = hostFinding(
+  'agent.vrrp_late',
+  'the VRRP process cannot keep up, so advertisements are late and roles can move',
+  'raise `advert_interval`, use fewer instances or a faster CPU, or block a flood of VRRP packets',
+);
 
 export class VrrpRequests {
   readonly #vrrpClient: VrrpClient;
@@ -83,10 +90,12 @@ export function listMasterVips({ isAlive, instances }: VrrpClient): string[] {
  * Returns the alarms for the VRRP process. A VRRP process that is not running causes an alarm only if the configuration
  * needs that process.
  */
-export function getVrrpAlarms({ isAlive, configError, report }: VrrpClient, stored: StoredConfig | null): string[] {
+export function getVrrpAlarms({ isAlive, configError, report }: VrrpClient, stored: StoredConfig | null): Finding[] {
   if (isAlive)
     return [
-      ...(configError === null ? [] : [`the VRRP process rejected the configuration: ${configError}`]),
+      ...(configError === null
+        ? []
+        : [hostFinding('agent.config_failed', `the VRRP process rejected the configuration: ${configError}`)]),
       ...(report?.lacksRealtime ? [NO_REALTIME_ALARM] : []),
       ...(report?.isOverloaded ? [OVERLOAD_ALARM] : []),
     ];
@@ -94,5 +103,5 @@ export function getVrrpAlarms({ isAlive, configError, report }: VrrpClient, stor
   const needsVrrp =
     config?.instances.length ||
     config?.directors.some((director) => director.name === self && director.vips.length > 0);
-  return needsVrrp ? ['the VRRP process is not responding'] : [];
+  return needsVrrp ? [hostFinding('agent.vrrp_down', 'the VRRP process is not responding')] : [];
 }

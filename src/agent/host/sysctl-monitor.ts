@@ -7,6 +7,7 @@
  * net.ipv4.vs.conntrack: writing it has no side effects, and without it source NAT fails while all checks pass.
  */
 
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import { parseSysctlConf } from '../../model/sysctl-conf.ts';
 import { describeSysctlDrift, findSysctlEffect } from '../../model/sysctl-drift.ts';
 import type { Sysctls } from '../kernel/sysctls.ts';
@@ -21,12 +22,21 @@ export interface SysctlMonitorOptions extends Runtime {
 const CHECK_INTERVAL_MS = 1_000;
 const CONNTRACK = 'net.ipv4.vs.conntrack';
 
+interface Drift {
+  readonly key: string;
+  readonly alarm: Finding;
+}
+
+function isIn(list: readonly Drift[]): (drift: Drift) => boolean {
+  return ({ alarm }) => list.some((own) => own.alarm.message === alarm.message);
+}
+
 export class SysctlMonitor {
   readonly #options: SysctlMonitorOptions;
   readonly #read: (name: string) => string | undefined;
   #dueMs = 0;
-  #lastSeen: readonly string[] = [];
-  #confirmed: readonly string[] = [];
+  #lastSeen: readonly Drift[] = [];
+  #confirmed: readonly Drift[] = [];
 
   /** @param read - reads a sysctl, ignoring the agent's temporary changes; undefined if the sysctl does not exist */
   constructor(options: SysctlMonitorOptions, read: (name: string) => string | undefined) {
@@ -34,9 +44,13 @@ export class SysctlMonitor {
     this.#options = options;
   }
 
-  /** The alarms, one message each. The values are read again, so that an alarm ends as soon as its value is right. */
-  get alarms(): string[] {
-    return this.#confirmed.length === 0 ? [] : this.#findDrift().filter((alarm) => this.#confirmed.includes(alarm));
+  /** The values are read again, so that an alarm ends as soon as its value is right. */
+  get alarms(): Finding[] {
+    return this.#confirmed.length === 0
+      ? []
+      : this.#findDrift()
+          .filter(isIn(this.#confirmed))
+          .map(({ alarm }) => alarm);
   }
 
   /**
@@ -48,31 +62,33 @@ export class SysctlMonitor {
     if (clock.now() < this.#dueMs) return;
     this.#dueMs = clock.now() + CHECK_INTERVAL_MS;
     const seen = this.#findDrift();
-    const confirmed = seen.filter((alarm) => this.#lastSeen.includes(alarm));
-    for (const alarm of confirmed)
-      if (!this.#confirmed.includes(alarm)) journal.log('warning', 'agent.sysctl_drifted', alarm);
-    if (confirmed.some((alarm) => alarm.startsWith(`${CONNTRACK} `))) sysctls?.write(CONNTRACK, '1');
+    const confirmed = seen.filter(isIn(this.#lastSeen));
+    for (const drift of confirmed) {
+      if (!isIn(this.#confirmed)(drift)) journal.log('warning', 'agent.sysctl_drifted', drift.alarm.message);
+      if (drift.key === CONNTRACK) sysctls?.write(CONNTRACK, '1');
+    }
     this.#lastSeen = seen;
     this.#confirmed = confirmed;
   }
 
-  #findDrift(): string[] {
+  #findDrift(): Drift[] {
     let text: string;
     try {
       text = this.#options.fs.readFileSync(this.#options.sysctlFile, 'utf8');
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      return code === 'ENOENT' ? [] : [`cannot check the sysctls: ${message}`];
+      return code === 'ENOENT'
+        ? []
+        : [{ key: '', alarm: hostFinding('agent.sysctl_drifted', `cannot check the sysctls: ${message}`) }];
     }
     return parseSysctlConf(text).flatMap(({ key, value }) => (value === null ? [] : this.#compare(key, value)));
   }
 
-  #compare(key: string, wanted: string): string[] {
+  #compare(key: string, wanted: string): Drift[] {
     const effect = findSysctlEffect(key, wanted);
     const actual = effect === null ? undefined : this.#read(key);
     if (actual === undefined || actual === wanted) return [];
-    return [
-      `${describeSysctlDrift(key, actual, wanted, effect)}. Run lvsctl doctor to find the cause, and lvsctl apply to restore the value`,
-    ];
+    const fix = 'Run lvsctl doctor to find the cause, and lvsctl apply to restore the value';
+    return [{ key, alarm: hostFinding('agent.sysctl_drifted', describeSysctlDrift(key, actual, wanted, effect), fix) }];
   }
 }

@@ -1,4 +1,6 @@
 /** Logs the agent's changes of the IPVS table, and raises an alarm while another program keeps changing the table. */
+
+import { hostFinding } from '../../model/finding.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import type { Journal } from '../runtime/journal.ts';
 import { destinationKey, type IpvsChange, serviceKey } from '../wire/ipvs.ts';
@@ -9,8 +11,11 @@ export const MAX_LOGGED_CHANGES = 5;
 /** The alarm starts at the second repair within this time, and ends this long after the last repair. */
 const ALARM_WINDOW_MS = 600_000;
 const ALARM_SUBJECT = 'external IPVS changes';
-const ALARM =
-  'another program keeps changing the IPVS table, which can reset connections; stop that program (for example kube-proxy, keepalived or a cron job)';
+const ALARM = hostFinding(
+  'agent.table_changed',
+  'another program keeps changing the IPVS table, which can reset connections',
+  'stop that program (for example kube-proxy, keepalived or a cron job)',
+);
 
 export class TableChangeLog {
   readonly #journal: Journal;

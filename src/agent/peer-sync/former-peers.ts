@@ -4,7 +4,9 @@
  * it would become a second MASTER. A reply to its messages tells it that its configuration is outdated, which release
  * 0.1.0 understands too. Does no I/O.
  */
+
 import type { Address } from '../../model/address.ts';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 import { PEER_TIMEOUT_MS } from './peer-state.ts';
@@ -46,12 +48,15 @@ export class FormerPeers {
   }
 
   /** Returns one alarm for each removed director that is still running. */
-  alarms(nowMs: number): string[] {
+  alarms(nowMs: number): Finding[] {
     return [...this.#byDirector]
       .filter(([, { isRemoved, atMs }]) => isRemoved && nowMs - atMs < PEER_TIMEOUT_MS)
-      .map(
-        ([director, { address, generation }]) =>
-          `${director} (${address}) was removed from the topology but still runs configuration generation ${generation}; run \`systemctl disable --now lvs-agent\` on it`,
+      .map(([director, { address, generation }]) =>
+        hostFinding(
+          'agent.peer_sync',
+          `${director} (${address}) was removed from the topology but still runs configuration generation ${generation}`,
+          `run \`systemctl disable --now lvs-agent\` on it`,
+        ),
       );
   }
 }

@@ -5,8 +5,8 @@ import {
   PEER_SYNC_PORT,
   type PeerSyncEndpoint,
 } from '../../model/config/peer-sync-settings.ts';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import { memoize } from '../../model/memoize.ts';
-import { formatSilentPeer } from '../../model/status/unresponsive-peer-alarm.ts';
 import type { PeerSyncMessage } from '../wire/peer-message.ts';
 
 export interface Peer extends PeerSyncEndpoint {
@@ -116,15 +116,20 @@ export function isInSync(peer: Peer, local: LocalState): boolean {
  * director's.
  * @param sinceMs - when this director started listening for peers
  */
-export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs: number, nowMs: number): string[] {
+export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs: number, nowMs: number): Finding[] {
   return peers.flatMap((peer) => {
     const { director, lastMessage, lastRejection } = peer;
     if (lastRejection !== null && nowMs - lastRejection.atMs < PEER_TIMEOUT_MS)
-      return [`ignoring peer sync messages from ${director}: ${lastRejection.reason}`];
+      return [hostFinding('agent.peer_sync', `ignoring peer sync messages from ${director}: ${lastRejection.reason}`)];
     if (isSilent(peer, sinceMs, nowMs)) {
       const seconds = Math.round((nowMs - (lastMessage?.atMs ?? sinceMs)) / 1000);
       return [
-        `${formatSilentPeer(director)} for ${seconds} s; check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
+        hostFinding(
+          'agent.peer_silent',
+          `${director} was not heard from for ${seconds} s`,
+          `check its lvs-agent and that UDP port ${PEER_SYNC_PORT} is open`,
+          { peer: director },
+        ),
       ];
     }
     // A trial ends by itself, so the difference needs no operator yet.
@@ -133,15 +138,25 @@ export function getPeerAlarms(peers: readonly Peer[], local: LocalState, sinceMs
   });
 }
 
-function describeConfigMismatch(director: string, { generation, hash }: PeerMessage, local: LocalState): string[] {
+function describeConfigMismatch(director: string, { generation, hash }: PeerMessage, local: LocalState): Finding[] {
   if (generation !== local.generation) {
     return [
-      `${director} has configuration generation ${generation}, but this director has ${local.generation}; run \`lvsctl apply\``,
+      hostFinding(
+        'agent.peer_sync',
+        `${director} has configuration generation ${generation}, but this director has ${local.generation}`,
+        `run \`lvsctl apply\``,
+      ),
     ];
   }
   return hash === local.hash
     ? []
-    : [`${director} has a different configuration with the same generation ${generation}; run \`lvsctl apply\``];
+    : [
+        hostFinding(
+          'agent.peer_sync',
+          `${director} has a different configuration with the same generation ${generation}`,
+          `run \`lvsctl apply\``,
+        ),
+      ];
 }
 
 const toSet = memoize((vips: readonly string[]) => new Set(vips));

@@ -5,6 +5,7 @@
 
 import type { Address } from '../../model/address.ts';
 import { listPeerSyncEndpoints, type PeerSyncEndpoint } from '../../model/config/peer-sync-settings.ts';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts';
 import { FormerPeers } from './former-peers.ts';
@@ -167,11 +168,12 @@ export class PeerSync {
     return this.#transport.readFingerprints();
   }
 
-  alarms(): string[] {
+  alarms(): Finding[] {
     const { nowMs, sinceMs } = this.#getTimes();
     const removed = this.#formerPeers.alarms(nowMs);
     if (this.#receiver.peers.length === 0) return removed;
-    if (this.#transport.problem !== null) return [`cannot sync with the other directors: ${this.#transport.problem}`];
+    if (this.#transport.problem !== null)
+      return [hostFinding('agent.peer_sync', `cannot sync with the other directors: ${this.#transport.problem}`)];
     return [...getPeerAlarms(this.#receiver.peers, this.#getLocalState(), sinceMs, nowMs), ...removed];
   }
 

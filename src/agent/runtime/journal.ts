@@ -3,6 +3,7 @@
  * format of sd-daemon(3): `<4>message kind=… code=… key=value …`.
  */
 
+import type { Finding } from '../../model/finding.ts';
 import { shortenNameList } from '../../model/repeated-lines.ts';
 import { toSingleLine } from '../../model/single-line-text.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
@@ -25,7 +26,7 @@ export type EventFields = AgentEvent['fields'];
 export class Journal {
   readonly #events: AgentEvent[] = [];
   readonly #subscribers = new Set<(event: AgentEvent) => void>();
-  readonly #alarms = new Map<string, string>();
+  readonly #alarms = new Map<string, Finding>();
   readonly #write: (line: string) => void;
   readonly #wall: () => number;
   readonly #store: EventStore | undefined;
@@ -41,14 +42,14 @@ export class Journal {
   }
 
   /** The problems that were reported with {@link setAlarm} and have not ended. */
-  get alarms(): string[] {
+  get alarms(): Finding[] {
     return [...this.#alarms.values()];
   }
 
-  /** Raises the alarm about `subject`, or ends it if `message` is null. The agent's state lists the alarm. */
-  setAlarm(subject: string, message: string | null): void {
-    if (message === null) this.#alarms.delete(subject);
-    else this.#alarms.set(subject, message);
+  /** Raises the alarm about `subject`, or ends it if `alarm` is null. The agent's state lists the alarm. */
+  setAlarm(subject: string, alarm: Finding | null): void {
+    if (alarm === null) this.#alarms.delete(subject);
+    else this.#alarms.set(subject, alarm);
   }
 
   /** Records an event and writes it to stdout. */

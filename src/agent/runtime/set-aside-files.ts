@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path';
+import { type Finding, hostFinding } from '../../model/finding.ts';
 import type { FileSystem } from './json-file.ts';
 
 const SET_ASIDE_NAME = /\.unreadable-\d+$/;
@@ -28,10 +29,16 @@ export function setAside(fs: FileSystem, path: string, base = path): string {
 }
 
 /** Returns one alarm for each file that was set aside. The alarm lasts until an operator removes the file. */
-export function getSetAsideAlarms(fs: FileSystem, folders: readonly string[]): string[] {
+export function getSetAsideAlarms(fs: FileSystem, folders: readonly string[]): Finding[] {
   return [...new Set(folders)]
     .flatMap((folder) => listSetAsideFiles(fs, folder))
-    .map((path) => `a state file was unreadable and is kept as ${path}; check its content, then delete it`);
+    .map((path) =>
+      hostFinding(
+        'agent.state_file',
+        `a state file was unreadable and is kept as ${path}`,
+        `check its content, then delete it`,
+      ),
+    );
 }
 
 function listSetAsideFiles(fs: FileSystem, folder: string): string[] {

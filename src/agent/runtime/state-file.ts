@@ -4,6 +4,7 @@
  * full, raises an alarm and is written as soon as possible.
  */
 
+import { hostFinding } from '../../model/finding.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
 import { type FileSystem, readJson, writeJson, writeParts } from './json-file.ts';
 import type { Runtime } from './runtime.ts';
@@ -117,7 +118,7 @@ export class StateFile<T> {
     const message = `cannot write ${path}: ${cause}; the changes are in effect, but are lost if the agent restarts before it can save them`;
     if (this.#writeProblem === null) journal.log('error', writeFailedCode, message, { path });
     this.#writeProblem = cause;
-    journal.setAlarm(path, message);
+    journal.setAlarm(path, hostFinding('agent.state_file', message));
   }
 
   /** @returns the outcome, as part of a log message */
@@ -128,7 +129,10 @@ export class StateFile<T> {
       return `the original is kept as ${this.#setAside()}`;
     } catch (error) {
       const outcome = `it cannot be set aside (${(error as Error).message})`;
-      journal.setAlarm(`${path} unreadable`, `the state file ${path} is unreadable, and ${outcome}`);
+      journal.setAlarm(
+        `${path} unreadable`,
+        hostFinding('agent.state_file', `the state file ${path} is unreadable, and ${outcome}`),
+      );
       return outcome;
     }
   }

@@ -136,7 +136,8 @@ async function destroySelection(
 function warnOfUnreachableHosts({ shared }: ClusterSnapshot, outside: readonly HostSnapshot[], output: Output): void {
   for (const host of shared.removed?.hosts ?? []) {
     const reading = outside.find(({ target }) => target === host.target);
-    if (reading !== undefined && 'failure' in reading) output.warn(describeLeftOver(host, reading.failure.message));
+    if (reading !== undefined && 'failure' in reading)
+      output.warn(describeLeftOver(host, reading.failure.message).message);
   }
 }
 
@@ -211,6 +212,7 @@ function planHostDestroy(reading: HostSnapshot, { shared }: RefreshableSnapshot)
     steps: [],
     files: [],
     reasons: {},
+    findings: [],
     problems: [],
     warnings: [],
     unmanaged: false,

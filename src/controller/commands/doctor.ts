@@ -6,14 +6,14 @@
 import { writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { MASKED } from '../../model/config/describe/settings-to-yaml.ts';
+import { type Finding, toReleased } from '../../model/finding.ts';
 import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../model/repeated-lines.ts';
 import { buildAnnouncementRows, buildSessionRows } from '../../model/status/announcements.ts';
-import type { VerificationFinding } from '../../model/status/verification.ts';
 import { formatSupportBundle } from '../jobs/doctor/support-bundle.ts';
 import { collectEvidence } from '../judge/diagnose/collect-diagnostic-data.ts';
-import { diagnose } from '../judge/diagnose/diagnose.ts';
+import { type Diagnosis, diagnose } from '../judge/diagnose/diagnose.ts';
 import type { ClusterEvidence } from '../judge/diagnose/diagnostic-data.ts';
-import type { Finding } from '../judge/diagnose/finding.ts';
+import { mergeFindings } from '../judge/verify/merge-findings.ts';
 import { type ClusterOptions, openCluster, readCluster } from '../load/load-cluster.ts';
 import { describeFileError } from '../load/load-topology.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
@@ -80,7 +80,12 @@ async function run(options: DoctorOptions): Promise<number> {
       });
       output.note(`wrote the collected data to ${options.bundle}, with secrets masked`);
     }
-    output.document({ schema: 1, cluster: config.cluster, findings, verification: evidence.verification });
+    output.document({
+      schema: 1,
+      cluster: config.cluster,
+      findings: findings.map(toReleased),
+      verification: evidence.verification.map(toReleased),
+    });
     printAnnouncements(evidence, output);
     printFindings(findings, evidence.verification, config.cluster, output);
     return toExitCode([findings.some(({ severity }) => severity === 'problem') ? 'differences' : 'done']);
@@ -99,8 +104,8 @@ function printAnnouncements({ hosts }: ClusterEvidence, output: Output): void {
 }
 
 function printFindings(
-  findings: readonly Finding[],
-  verification: readonly VerificationFinding[],
+  findings: readonly Diagnosis[],
+  verification: readonly Finding[],
   cluster: string,
   output: Output,
 ): void {
@@ -119,7 +124,9 @@ function printFindings(
     output.text([...lines, ...fixes.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`)].join('\n'));
   }
   const unverified = new Map(
-    verification.filter(({ severity }) => severity === 'not-verified').map(({ message, hints }) => [message, hints]),
+    mergeFindings(verification)
+      .filter(({ severity }) => severity === 'not-verified')
+      .map(({ message, hints }) => [message, hints]),
   );
   for (const [message, hints] of unverified) {
     const lines = hints.map((line) => `    ${style.good('fix:')} ${escapeControlChars(line)}`);
@@ -130,7 +137,7 @@ function printFindings(
 
 /** The tick means that everything was verified and nothing needs attention. */
 function formatSummary(
-  findings: readonly Finding[],
+  findings: readonly Diagnosis[],
   unverified: number,
   cluster: string,
   style: Output['style'],

@@ -1,7 +1,7 @@
 /** Parses Ansible's INI inventory format: `[group]` with one host per line, `[group:vars]` and `[group:children]`. */
 
 import { suggestName } from '../../model/config/suggest-name.ts';
-import type { Finding } from '../../model/config/validation-problem.ts';
+import type { RawProblem } from '../../model/config/validation-problem.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { expandHosts } from './host-range.ts';
 import { type IniWord, splitIniWords } from './ini-tokenizer.ts';
@@ -31,7 +31,7 @@ interface Line {
 interface ParseContext {
   readonly file: string;
   readonly inventory: ParsedInventory;
-  readonly findings: Finding[];
+  readonly findings: RawProblem[];
   /** References to groups, with their positions. Each group must be declared somewhere in the inventory. */
   readonly references: { readonly name: string; readonly line: Line; readonly message: string }[];
   readonly declared: Set<string>;
@@ -45,7 +45,7 @@ const MAX_FINDINGS = 20;
  * Parses an INI inventory file, and adds its hosts, groups and variables to `inventory`.
  * @returns the errors found in the file
  */
-export function parseIniInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
+export function parseIniInventory(text: string, file: string, inventory: ParsedInventory): readonly RawProblem[] {
   const context: ParseContext = {
     file,
     inventory,

@@ -4,7 +4,7 @@ import { toAnsibleValue } from '../../model/config/parser/ansible-values.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw, type RawMap } from '../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
-import type { Finding } from '../../model/config/validation-problem.ts';
+import type { RawProblem } from '../../model/config/validation-problem.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { expandHosts } from './host-range.ts';
 import { hideValues } from './inventory-error.ts';
@@ -23,9 +23,9 @@ import {
 interface ParseContext {
   readonly file: string;
   readonly inventory: ParsedInventory;
-  readonly findings: Finding[];
+  readonly findings: RawProblem[];
   /** Entries that Ansible skips with a warning. */
-  readonly skipped: Finding[];
+  readonly skipped: RawProblem[];
   hasSection: boolean;
 }
 
@@ -33,14 +33,14 @@ interface ParseContext {
  * Parses a YAML inventory file and adds its groups and hosts to `inventory`.
  * @returns the errors found in the file
  */
-export function parseYamlInventory(text: string, file: string, inventory: ParsedInventory): readonly Finding[] {
+export function parseYamlInventory(text: string, file: string, inventory: ParsedInventory): readonly RawProblem[] {
   enforceLimit('hosts', estimateHosts(text));
   const { root, findings } = parseYamlDocument(text, 'inventory');
   const context: ParseContext = { file, inventory, findings: [...findings], skipped: [], hasSection: false };
   if (root !== null && findings.every(({ severity }) => severity !== 'error')) parseRoot(root, context);
   // A file in which everything would be skipped is not an inventory.
   const severity = context.hasSection ? 'warning' : 'error';
-  const skipped = context.skipped.map((finding): Finding => ({ ...finding, severity }));
+  const skipped = context.skipped.map((finding): RawProblem => ({ ...finding, severity }));
   // A key can hold a password if it is written in INI syntax.
   return [...context.findings, ...skipped].map((finding) => ({ ...finding, path: hideValues(finding.path) }));
 }
@@ -161,7 +161,7 @@ function parseHosts(raw: RawMap, group: InventoryGroup, { file, findings, invent
 const NO_HOSTS = { names: [], port: null };
 
 /** Expands one entry of a `hosts` section into hosts. Returns no hosts if the entry is invalid. */
-function expandHostEntry(pattern: string, child: Raw, findings: Finding[]) {
+function expandHostEntry(pattern: string, child: Raw, findings: RawProblem[]) {
   if (/[\s=]/.test(pattern)) {
     const expected = 'YAML syntax: NAME: { ansible_host: 192.0.2.1 }';
     findings.push(

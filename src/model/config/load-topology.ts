@@ -19,7 +19,7 @@ import { findOversizedSection, findOversizedServices } from './topology-size.ts'
 import { findNameErrors } from './validate/name-references.ts';
 import { checkSameVips } from './validate/per-director-rules.ts';
 import { runValidationRules } from './validate/run-rules.ts';
-import { type Finding, identifyFinding, type Problem, sortFindings } from './validation-problem.ts';
+import { identifyFinding, type Problem, type RawProblem, sortFindings } from './validation-problem.ts';
 
 export interface LoadedTopology {
   /** The topology as one YAML document that includes no files. Its relative paths start at the main file. */
@@ -66,7 +66,7 @@ function mapTexts(files: IncludedFiles, prepare: (text: string) => string): Incl
 
 function loadFiles(text: string, file: string, base: string, files: IncludedFiles | undefined): LoadResult {
   const { root, findings: fileFindings, hasIncludes } = readTopologyTree(text, file, files);
-  const toProblems = (found: readonly Finding[]): Problem[] =>
+  const toProblems = (found: readonly RawProblem[]): Problem[] =>
     explainFindings(sortFindings(found)).map((finding) => ({
       file,
       ...finding,
@@ -93,11 +93,11 @@ function loadFiles(text: string, file: string, base: string, files: IncludedFile
 interface LoadedTree {
   /** The configuration is valid only if no finding is an error. */
   readonly config: Config | null;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly RawProblem[];
 }
 
 function loadTree(root: Raw, base: string): LoadedTree {
-  const findings: Finding[] = [];
+  const findings: RawProblem[] = [];
   const rawTopology = topology.parse(root, findings);
   const oversized = rawTopology && findOversizedServices(rawTopology, root);
   if (oversized !== undefined) return { config: null, findings: [oversized] };

@@ -4,7 +4,7 @@
  */
 
 import { findClosestNode, type PathStep, type Raw } from './parser/yaml-node-tree.ts';
-import type { Finding } from './validation-problem.ts';
+import type { RawProblem } from './validation-problem.ts';
 
 export interface ProblemHint {
   readonly expected?: string;
@@ -14,7 +14,7 @@ export interface ProblemHint {
 
 export type ProblemReporter = (steps: readonly PathStep[], message: string, hint?: ProblemHint) => void;
 
-export function createProblemReporter(root: Raw, findings: Finding[]): ProblemReporter {
+export function createProblemReporter(root: Raw, findings: RawProblem[]): ProblemReporter {
   return (steps, message, hint = {}) => {
     const raw = findClosestNode(root, steps);
     findings.push({

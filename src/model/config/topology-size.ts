@@ -5,7 +5,7 @@ import { describeLimit, INPUT_LIMITS } from '../input-limits.ts';
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from './parser/yaml-node-tree.ts';
 import { getServiceFamily, type RawService } from './resolve/virtual-service.ts';
 import type { RawTopology } from './schema/topology.ts';
-import type { Finding } from './validation-problem.ts';
+import type { RawProblem } from './validation-problem.ts';
 
 function limitSection(limit: number, things: string): { readonly limit: number; readonly message: string } {
   return { limit, message: `the topology has ${describeLimit(limit, things)}` };
@@ -22,14 +22,14 @@ export const SECTION_LIMITS = new Map([
 ]);
 
 /** Finds the entries that the check of the text cannot see, because merge keys or aliases add them. */
-export function findOversizedSection(root: Raw): Finding | undefined {
+export function findOversizedSection(root: Raw): RawProblem | undefined {
   const [section, found] =
     [...SECTION_LIMITS].find(([key, { limit }]) => listSectionNames(root, key).length > limit) ?? [];
   return section && found ? createNodeError(findClosestNode(root, [section]), found.message, null) : undefined;
 }
 
 /** Returns an error at the service with which the topology exceeds the limit on destinations or on checks. */
-export function findOversizedServices(rawTopology: RawTopology, root: Raw): Finding | undefined {
+export function findOversizedServices(rawTopology: RawTopology, root: Raw): RawProblem | undefined {
   const countDestinations = createDestinationCounter(rawTopology);
   let destinations = 0;
   let checks = 0;

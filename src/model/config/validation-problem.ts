@@ -33,7 +33,7 @@ export interface Problem extends Position {
 }
 
 /** A problem without the name of the main file, as the parsers and validation rules produce it. */
-export type Finding = Omit<Problem, 'file'> & Position & { readonly hint?: Hint };
+export type RawProblem = Omit<Problem, 'file'> & Position & { readonly hint?: Hint };
 
 /** What a parser knows about its finding. `explainFindings` turns it into text. */
 export interface Hint {
@@ -47,7 +47,7 @@ export interface Hint {
   readonly example?: string;
 }
 
-export function createErrorAt(position: Position, message: string, path = ''): Finding {
+export function createErrorAt(position: Position, message: string, path = ''): RawProblem {
   return { ...position, path, message, expected: null, suggestion: null, severity: 'error' };
 }
 
@@ -64,12 +64,12 @@ export function formatProblem(problem: Problem): string {
 }
 
 /** Removes duplicates and sorts by file, line and column. Findings at the same position keep their order. */
-export function sortFindings(findings: readonly Finding[]): Finding[] {
+export function sortFindings(findings: readonly RawProblem[]): RawProblem[] {
   const unique = new Map(findings.map((finding) => [`${identifyFinding(finding)}:${finding.path}`, finding]));
   const compareFiles = (a = '', b = ''): number => Number(a > b) - Number(a < b);
   return [...unique.values()].sort((a, b) => compareFiles(a.file, b.file) || a.line - b.line || a.column - b.column);
 }
 
-export function identifyFinding({ file, line, column, message }: Finding): string {
+export function identifyFinding({ file, line, column, message }: RawProblem): string {
   return `${file}:${line}:${column} ${message}`;
 }

@@ -7,6 +7,7 @@
 import { z } from 'zod';
 import { bgpState } from './bgp-state.ts';
 import { blocksState } from './block-state.ts';
+import { findingSchema } from './finding-schema.ts';
 import { checkState, policyState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
 import { notifyState } from './notify-state.ts';
@@ -240,6 +241,8 @@ export const agentState = z.object({
   exchange: exchangeState.optional(),
   /** The agent's current alarms, each as one sentence. */
   alarms: z.array(z.string()),
+  /** The same alarms with their codes, since release 0.33.0. */
+  findings: z.array(findingSchema).optional(),
 });
 
 export type AgentState = z.infer<typeof agentState>;

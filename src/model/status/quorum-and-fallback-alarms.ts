@@ -3,29 +3,28 @@
  * explain the weights in the IPVS table.
  */
 
+import { type Finding, hostFinding } from '../finding.ts';
+import type { FindingCode } from '../finding-table.ts';
 import { abbreviateNames } from '../repeated-lines.ts';
 import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 import { listRoleHolders } from './roles-and-standbys.ts';
 
 /** Returns one alarm for each problem of the service. */
-export function formatPolicyAlarms(policy: PolicyState): string[] {
+export function listPolicyAlarms(policy: PolicyState): Finding[] {
   const { name, quorum, sorry, failOpen } = policy;
-  const alarms = formatStandbyAlarm(policy);
+  const alarms: Finding[] = [];
+  const add = (code: FindingCode, text: string) => alarms.push(hostFinding(code, text, [], { service: name }));
+  for (const text of formatStandbyAlarm(policy)) add('agent.fallback', text);
   if (quorum.state === 'down') {
-    const { alive, needed, since } = quorum;
-    const weights = `the weight of its healthy realservers is ${alive}, but ${needed} is required`;
-    alarms.push(
-      `service ${name} lost its quorum at ${formatUtcTime(since)} UTC: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none'] ?? ''}`,
-    );
-  } else if (sorry === 'down') alarms.push(`the sorry server of service ${name} is down`);
+    const weights = `the weight of its healthy realservers is ${quorum.alive}, but ${quorum.needed} is required`;
+    const lost = `service ${name} lost its quorum at ${formatUtcTime(quorum.since)} UTC`;
+    add('agent.quorum_lost', `${lost}: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none'] ?? ''}`);
+  } else if (sorry === 'down') add('agent.fallback', `the sorry server of service ${name} is down`);
   if (failOpen !== null) {
-    const names = failOpen.realservers.join(', ');
-    const problem =
-      quorum.alive + quorum.undecided === 0
-        ? `ALL realservers are failing; traffic is still sent to them (fail_open): ${names}`
-        : `most realservers are failing; traffic is still sent to them (fail_open): ${names}`;
-    alarms.push(`service ${name}: ${problem}, since ${formatUtcTime(failOpen.since)} UTC`);
+    const problem = `${quorum.alive + quorum.undecided === 0 ? 'ALL' : 'most'} realservers are failing`;
+    const names = `${failOpen.realservers.join(', ')}, since ${formatUtcTime(failOpen.since)} UTC`;
+    add('agent.fallback', `service ${name}: ${problem}; traffic is still sent to them (fail_open): ${names}`);
   }
   return alarms;
 }

@@ -6,9 +6,9 @@
 import { z } from 'zod';
 import { agentState } from './agent-state.ts';
 import { clusterBlock } from './block-state.ts';
+import { verificationReport } from './finding-schema.ts';
 import { ineffectiveOverride } from './ineffective-overrides.ts';
 import { rates } from './ipvs-state.ts';
-import { verificationReport } from './verification.ts';
 
 export const statusDocument = z.object({
   schema: z.literal(1),

@@ -31,7 +31,7 @@ export function formatVridConflictAlarm(
 }
 
 /** Formats the alarm for another host that answers for a VIP. */
-function formatAddressConflictAlarm(
+export function formatAddressConflictAlarm(
   { name, vips, probingVips = [] }: InstanceState,
   owner: NonNullable<InstanceState['owners']>[number],
 ): string {
@@ -39,13 +39,4 @@ function formatAddressConflictAlarm(
   const others = vips.length > 1 && !probingVips.includes(address) ? ' or its other VIPs' : '';
   const who = mac ?? 'a host with an unknown MAC address';
   return `${address} on ${on} is in use by ${who}: ${name} will not take this VIP${others} until that host releases it`;
-}
-
-/** Returns all conflict alarms of an instance. */
-export function formatConflictAlarms(instance: InstanceState): string[] {
-  const { owners = [], strangers = [] } = instance;
-  return [
-    ...owners.map((owner) => formatAddressConflictAlarm(instance, owner)),
-    ...strangers.map((stranger) => formatVridConflictAlarm(instance, stranger)),
-  ];
 }

@@ -5,7 +5,3 @@ import type { InstanceState } from './agent-state.ts';
 export function listRouteErrors({ routes = {} }: InstanceState): string[] {
   return Object.values(routes).flatMap(({ error }) => error ?? []);
 }
-
-export function formatRouteAlarms(instance: InstanceState): string[] {
-  return listRouteErrors(instance).map((error) => `${instance.name} is MASTER, but ${error}`);
-}

@@ -9,6 +9,7 @@ import { readHmacState } from '../../../src/agent/vrrp/files/hmac-state-file.ts'
 import { getSigningKey } from '../../../src/agent/vrrp/protocol/key-rotation.ts';
 import type { ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { InstanceConfig } from '../../../src/model/config/vrrp-instance.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { createLiveView } from '../view-fixture.ts';
@@ -140,9 +141,9 @@ describe('key change', () => {
     rotation.configure(config(1, signed(1)));
     rotation.configure(config(2, signed(2)));
     clock.advance(59_000);
-    expect(rotation.alarms()).toEqual([]);
+    expect(messagesOf(rotation.alarms())).toEqual([]);
     clock.advance(1_000);
-    expect(rotation.alarms()).toEqual([
+    expect(messagesOf(rotation.alarms())).toEqual([
       'public: the HMAC change is stuck and advertisements are still signed with key 1: b has not confirmed the new configuration; run `lvsctl apply` on all directors',
     ]);
   });
@@ -156,7 +157,7 @@ describe('key change', () => {
     third.configure(config(2, signed(2)));
     expect([keyId(), onDisk()?.former.length]).toEqual([1, 1]);
     clock.advance(60_000);
-    expect(third.alarms()).toHaveLength(1);
+    expect(messagesOf(third.alarms())).toHaveLength(1);
     upToDatePeers.add('b 2');
     third.advance();
     expect(keyId()).toBe(2);

@@ -3,6 +3,7 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { RoleKeeper } from '../../../src/agent/failover/role-keeper.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { instanceReport } from '../instance-report-fixture.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
@@ -157,10 +158,10 @@ describe('a MASTER', () => {
     const { guard, firewall, log, run } = createDirector();
     firewall.failure = new Error('nft timed out');
     expect(await run(25, CUT_OFF)).toEqual([]);
-    expect(guard.alarms).toEqual(['nft timed out']);
+    expect(messagesOf(guard.alarms)).toEqual(['nft timed out']);
     firewall.failure = undefined;
     expect(await run(10)).toEqual([VIP]);
-    expect(guard.alarms).toEqual([]);
+    expect(messagesOf(guard.alarms)).toEqual([]);
     expect(log).toEqual(['vrrp.refusal_rules_failed']);
   });
 });

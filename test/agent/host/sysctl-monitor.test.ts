@@ -2,6 +2,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { SysctlMonitor } from '../../../src/agent/host/sysctl-monitor.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { renderSysctlFile } from '../../../src/controller/host/desired/build-managed-files.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { runUntil } from '../../virtual-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -33,7 +34,7 @@ function createMonitor(path = agent.sysctlFile) {
   const checkLater = () => {
     nowMs += 1_000;
     monitor.check();
-    return monitor.alarms.map((alarm) => alarm.split('. Run ')[0]);
+    return messagesOf(monitor.alarms).map((alarm) => alarm.split('. Run ')[0]);
   };
   return { monitor, lines, checkLater };
 }
@@ -52,7 +53,7 @@ it.each([
   expect([checkLater(), checkLater(), checkLater()]).toEqual([[], [alarm], [alarm]]);
   expect(lines).toEqual([expect.stringContaining('code=agent.sysctl_drifted')]);
   agent.sysctls.values.set(name, SAVED[name]);
-  expect(monitor.alarms).toEqual([]);
+  expect(messagesOf(monitor.alarms)).toEqual([]);
 });
 
 it('ignores a sysctl that is missing or has no known effect on traffic, and a missing file', () => {

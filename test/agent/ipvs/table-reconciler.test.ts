@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { runThrough, startVirtualClock } from '../../virtual-clock.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { createRuntime } from '../runtime-fixture.ts';
@@ -133,7 +134,7 @@ describe('a change by another program', () => {
       time.wall = minute * 60_000;
       if (isChanged) await ipvs.flush();
       await reconciler.reconcile(table, null);
-      return journal.alarms;
+      return messagesOf(journal.alarms);
     };
     expect(await alarmsAt(0, true)).toEqual([]);
     expect(await alarmsAt(9, true)).toEqual([expect.stringContaining('another program keeps changing the IPVS table')]);

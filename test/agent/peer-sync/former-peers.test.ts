@@ -1,5 +1,7 @@
 /** Tests a director that boots with its old configuration after it was removed from the topology. */
+
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { messagesOf } from '../../finding-messages.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 import { Directors } from './directors-fixture.ts';
 
@@ -29,10 +31,12 @@ it('is put into FAULT by the remaining MASTER, which raises an alarm', () => {
     { instance: null, untilMs: null, endsAlone: false },
     { instance: 'public', isFault: true, reason: 'this director was removed from the configuration that lb1 runs' },
   ]);
-  expect(lb1.peerSync.alarms()).toEqual([expect.stringMatching(/^lb2 \(10.77.1.12\) was removed from the topology/)]);
+  expect(messagesOf(lb1.peerSync.alarms())).toEqual([
+    expect.stringMatching(/^lb2 \(10.77.1.12\) was removed from the topology/),
+  ]);
   lb2.peerSync.stop();
   directors.clock.advance(11_000);
-  expect(lb1.peerSync.alarms()).toEqual([]);
+  expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
 });
 
 it('stays held while the remaining director is down, until it gets a newer configuration', () => {
@@ -57,5 +61,5 @@ it.each([
 ])('gets no reply if it %s', (_what, generation, key) => {
   const { lb1 } = startBoth(generation, key);
   expect(directors.datagrams.sent.filter(({ from }) => from === '10.77.1.11')).toEqual([]);
-  expect(lb1.peerSync.alarms()).toEqual([]);
+  expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { hasRelayEnded } from '../../../src/agent/peer-sync/peer-state.ts';
 import { signDatagram } from '../../../src/agent/runtime/signatures.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/agent/wire/peer-message.ts';
 import { parseAddress } from '../../../src/model/address.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { ADDRESSES, type Director, Directors, KEY } from './directors-fixture.ts';
 
 let directors: Directors;
@@ -92,11 +93,11 @@ describe('a starting director', () => {
     const lb1 = directors.add('lb1', {}, null);
     lb1.peerSync.start();
     expect(lb1.held).toEqual([]);
-    expect(lb1.peerSync.alarms()).toEqual([
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([
       expect.stringMatching(/the key file .*exchange\.key is missing; run `lvsctl apply` to create it$/),
     ]);
     lb1.peerSync.configure(null);
-    expect(lb1.peerSync.alarms()).toEqual([]);
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
   });
 });
 
@@ -104,13 +105,13 @@ describe('a director with an older configuration', () => {
   it('is held until it has the newer one', () => {
     const [lb1, lb2] = startPair({ generation: 8 }, { generation: 7 });
     expect([lb1.held, lb2.held]).toEqual([[], [OUTDATED_REASON]]);
-    expect(lb1.peerSync.alarms()).toEqual([
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([
       'lb2 has configuration generation 7, but this director has 8; run `lvsctl apply`',
     ]);
     expect(lb2.holds).toEqual([{ instance: null, reason: OUTDATED_REASON, untilMs: null, endsAlone: true }]);
     lb2.configure({ self: 'lb2', generation: 8 });
     expect([lb2.held, lb2.peerSync.view.outdated]).toEqual([[], null]);
-    expect(lb1.peerSync.alarms()).toEqual([]);
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
   });
 
   it('stays held for an instance while a peer reports being its MASTER, even without advertisements', () => {
@@ -157,7 +158,7 @@ describe('a director with an older configuration', () => {
 
   it('raises an alarm if the generation is equal but the content differs', () => {
     const [lb1] = startPair({ hash: 'one' }, { hash: 'other' });
-    expect(lb1.peerSync.alarms()).toEqual([
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([
       'lb2 has a different configuration with the same generation 1; run `lvsctl apply`',
     ]);
     expect(getPeer(lb1)?.agrees).toBe(false);
@@ -221,15 +222,15 @@ describe('a silent director', () => {
     const [lb1] = startPair();
     directors.datagrams.cut.add(LB2);
     directors.clock.advance(9_000);
-    expect(lb1.peerSync.alarms()).toEqual([]);
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
     directors.clock.advance(5_000);
-    expect(lb1.peerSync.alarms()).toEqual([
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([
       expect.stringMatching(/^lb2 was not heard from for 1[34] s; check its lvs-agent and that UDP port 8112 is open$/),
     ]);
     expect(getPeer(lb1)?.agrees).toBe(false);
     directors.datagrams.cut.delete(LB2);
     directors.clock.advance(2_000);
-    expect(lb1.peerSync.alarms()).toEqual([]);
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([]);
     expect(lb1.lines.filter((line) => /code=agent\.peer_(lost|recovered)/.test(line))).toHaveLength(2);
   });
 });
@@ -247,7 +248,9 @@ describe('message validation', () => {
     lb1.peerSync.start();
     directors.clock.advance(12_000);
     expect([lb1.held, getPeer(lb1)?.heardAt]).toEqual([[], null]);
-    expect(lb1.peerSync.alarms()[0]).toMatch(/^ignoring peer sync messages from lb2: it signs with a different key/);
+    expect(messagesOf(lb1.peerSync.alarms())[0]).toMatch(
+      /^ignoring peer sync messages from lb2: it signs with a different key/,
+    );
     expect(lb1.lines.filter((line) => line.includes('code=agent.peer_rejected'))).toHaveLength(1);
   });
 
@@ -259,7 +262,7 @@ describe('message validation', () => {
     directors.add('lb2', {}, KEY, wallMs).peerSync.start();
     lb1.peerSync.start();
     directors.clock.advance(3_000);
-    expect([lb1.held, lb1.peerSync.alarms(), getPeer(lb1)?.heardAt]).toEqual([[], [alarm], null]);
+    expect([lb1.held, messagesOf(lb1.peerSync.alarms()), getPeer(lb1)?.heardAt]).toEqual([[], [alarm], null]);
   });
 
   it.each([7_200_000, -7_200_000])(
@@ -274,7 +277,7 @@ describe('message validation', () => {
       lb1.drain('web1');
       directors.clock.advance(30_000);
       expect([lb2.held, lb2.holds.length, lb2.drained]).toEqual([[OUTDATED_REASON], 2, []]);
-      expect(lb2.peerSync.alarms()).toEqual([expect.stringContaining('its clock is 7200 s')]);
+      expect(messagesOf(lb2.peerSync.alarms())).toEqual([expect.stringContaining('its clock is 7200 s')]);
       lb1.configure({ self: 'lb1', generation: 7 });
       directors.clock.advance(1_000);
       expect(lb2.held).toEqual([]);
@@ -336,7 +339,12 @@ describe('message validation', () => {
     }
     directors.datagrams.deliver(signDatagram(foreign, KEY), parseAddress('10.77.1.13')!, LB1);
     directors.clock.advance(100);
-    expect([lb1.held, lb1.drained, lb1.peerSync.alarms(), getPeer(lb1)?.agrees]).toEqual([[], [], [], true]);
+    expect([lb1.held, lb1.drained, messagesOf(lb1.peerSync.alarms()), getPeer(lb1)?.agrees]).toEqual([
+      [],
+      [],
+      [],
+      true,
+    ]);
   });
 
   it('accepts a peer that restarts with an earlier start time at once, but no replay from its previous process', () => {
@@ -357,7 +365,7 @@ describe('a new key', () => {
     const [lb1, lb2] = startPair();
     lb1.giveKey(OTHER);
     directors.clock.advance(60_000);
-    expect([lb1.peerSync.alarms(), lb2.peerSync.alarms()]).toEqual([[], []]);
+    expect([messagesOf(lb1.peerSync.alarms()), messagesOf(lb2.peerSync.alarms())]).toEqual([[], []]);
     lb2.takeKey();
     directors.clock.advance(15_000);
     expect(lb2.peerSync.readFingerprints().key).toBe(null);
@@ -375,12 +383,14 @@ describe('a local address that does not exist yet', () => {
     await Promise.resolve();
     directors.clock.advance(1_000);
     await Promise.resolve();
-    expect(lb1.peerSync.alarms()).toEqual([`cannot sync with the other directors: bind EADDRNOTAVAIL ${LB1}`]);
+    expect(messagesOf(lb1.peerSync.alarms())).toEqual([
+      `cannot sync with the other directors: bind EADDRNOTAVAIL ${LB1}`,
+    ]);
     directors.datagrams.missing.clear();
     directors.clock.advance(2_000);
     await Promise.resolve();
     directors.clock.advance(1_000);
-    expect([lb1.peerSync.alarms(), getPeer(lb1)?.agrees]).toEqual([[], true]);
+    expect([messagesOf(lb1.peerSync.alarms()), getPeer(lb1)?.agrees]).toEqual([[], true]);
   });
 });
 
@@ -395,7 +405,7 @@ describe('the hash of the configuration', () => {
     lb1.configure({ self: 'lb1', generation: 2, hash: 'hash-2' });
     expect(getPeer(lb2)?.agrees).toBe(false);
     lb2.configure({ self: 'lb2', generation: 2, hash: 'hash-2' });
-    expect([getPeer(lb1)?.agrees, getPeer(lb2)?.agrees, lb2.peerSync.alarms()]).toEqual([true, true, []]);
+    expect([getPeer(lb1)?.agrees, getPeer(lb2)?.agrees, messagesOf(lb2.peerSync.alarms())]).toEqual([true, true, []]);
     expect(directors.datagrams.sent.filter(({ bytes }) => Buffer.from(bytes).includes('hash-'))).toEqual([]);
   });
 

@@ -19,6 +19,7 @@ import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { getSetAsideAlarms } from '../../../src/agent/runtime/set-aside-files.ts';
 import { openClockOffsetStore } from '../../../src/agent/vrrp/process/hmac-clock-offset-store.ts';
 import { openFixtures } from '../../compatibility/released.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { FakeSysctls } from '../kernel/fakes/fake-sysctls.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { createView } from '../view-fixture.ts';
@@ -72,9 +73,11 @@ describe('an unreadable file', () => {
     expect(read('overrides.json.unreadable-1')).toBe(original);
     expect(openOverrides().all).toEqual([drain('web1')]);
     expect(codes()).toEqual(['override.read_failed']);
-    expect(getSetAsideAlarms(fs, [folder])).toEqual([expect.stringContaining('overrides.json.unreadable-1')]);
+    expect(messagesOf(getSetAsideAlarms(fs, [folder]))).toEqual([
+      expect.stringContaining('overrides.json.unreadable-1'),
+    ]);
     rmSync(join(folder, 'overrides.json.unreadable-1'));
-    expect(getSetAsideAlarms(fs, [folder])).toEqual([]);
+    expect(messagesOf(getSetAsideAlarms(fs, [folder]))).toEqual([]);
   });
 
   it('does not replace an earlier one', () => {
@@ -258,12 +261,12 @@ describe('a file that cannot be written', () => {
     vi.advanceTimersByTime(5_000);
     expect([overrides.all, holds.all]).toEqual([[drain('web2')], [hold]]);
     expect(overrides.writeProblem).toContain('EISDIR');
-    expect(journal.alarms).toHaveLength(3);
+    expect(messagesOf(journal.alarms)).toHaveLength(3);
     expect(codes().filter((code) => code === 'agent.state_write_failed')).toHaveLength(3);
 
     for (const blocker of blockers) rmSync(blocker, { recursive: true });
     vi.advanceTimersByTime(1_000);
-    expect([journal.alarms, overrides.writeProblem]).toEqual([[], null]);
+    expect([messagesOf(journal.alarms), overrides.writeProblem]).toEqual([[], null]);
     expect([openOverrides().all, openHolds().all]).toEqual([[drain('web2')], [hold]]);
   });
 });

@@ -1,4 +1,5 @@
 /** Tests how the controller treats port ranges, external marks and source NAT. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planPathProbes } from '../../../src/agent/checks/health/path-probe-plan.ts';
@@ -14,6 +15,7 @@ import { listPathWarnings } from '../../../src/controller/judge/plan/path-warnin
 import { listTrafficWarnings } from '../../../src/controller/judge/plan/traffic-warnings.ts';
 import { listConnectionCaveats } from '../../../src/controller/steps/failover/connection-caveats.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
+import { messagesOf } from '../../finding-messages.ts';
 import { freshFacts } from '../host/operations/host-facts-fixture.ts';
 
 function configWith(service: string, realserver = 'gateway: 10.0.0.8') {
@@ -129,5 +131,5 @@ it.each([
   const [wanted] = buildDesiredHosts(configWith(`listen: ${listen}, mode: nat`));
   const filters = [parseIptablesFilter('iptables-legacy', [`-P INPUT ${policy}`])].filter(Boolean);
   const facts = freshFacts({ firewall: { ...freshFacts().firewall, filters } });
-  expect(listPathWarnings({ target: { wanted }, facts }, [])).toHaveLength(count);
+  expect(messagesOf(listPathWarnings({ target: { wanted }, facts }, []))).toHaveLength(count);
 });

@@ -36,7 +36,7 @@ describe.each([
   it('is masked in the history, in a support bundle and in the output of hosts', () => {
     const commented = `${text}# was https://hook.example/old-s3cr\n`;
     expect(maskTopology(commented, config) + reconstructTopology(config)).not.toContain('s3cr');
-    expect(formatSupportBundle({ config, hosts: [] }, [], commented, '1')).not.toContain('s3cr');
+    expect(formatSupportBundle({ config, verification: [], hosts: [] }, [], commented, '1')).not.toContain('s3cr');
     expect(createRedactor(config)(serializeAgentConfig(config, 'lb1'))).not.toContain('s3cr');
   });
 });
@@ -56,7 +56,12 @@ it.each([
 
 it('keeps a support bundle valid JSON if a secret is a number', () => {
   const config = load(toTopology('url: "https://hook.example", headers: { pin: "1111" }'));
-  const bundle = formatSupportBundle({ config, hosts: [], answers: [21_111, 'pin 1111'] }, [], '', '1');
+  const bundle = formatSupportBundle(
+    { config, verification: [], hosts: [], answers: [21_111, 'pin 1111'] },
+    [],
+    '',
+    '1',
+  );
   expect(JSON.parse(bundle).answers).toEqual([21_111, 'pin ***']);
 });
 

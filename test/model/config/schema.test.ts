@@ -7,7 +7,7 @@ import type { ValueParser } from '../../../src/model/config/parser/combinators.t
 import { parseYamlDocument } from '../../../src/model/config/parser/yaml-document.ts';
 import type { Raw } from '../../../src/model/config/parser/yaml-node-tree.ts';
 import { topology } from '../../../src/model/config/schema/topology.ts';
-import type { Finding } from '../../../src/model/config/validation-problem.ts';
+import type { RawProblem } from '../../../src/model/config/validation-problem.ts';
 import { findSchemaErrors } from './json-schema-validator.ts';
 import { loadCases } from './validation-cases.ts';
 
@@ -45,7 +45,7 @@ describe('the schema and full.yaml', () => {
   });
 
   it('every key of full.yaml is in the schema', () => {
-    const findings: Finding[] = [];
+    const findings: RawProblem[] = [];
     expect(topology.parse(root, findings)).toBeDefined();
     expect(findings).toEqual([]);
   });
@@ -64,7 +64,7 @@ describe('the key documentation', () => {
   });
 
   it.each(keys.map((key) => [key.paths[0] ?? '', key] as const))('the example of %s is valid', (path, key) => {
-    const findings: Finding[] = [];
+    const findings: RawProblem[] = [];
     const { root, findings: syntax } = parseYamlDocument(key.example);
     expect(syntax).toEqual([]);
     if (root === null) throw new Error(`the example of ${path} is empty`);

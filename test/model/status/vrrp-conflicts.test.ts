@@ -1,14 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { formatConflictAlarms } from '../../../src/model/status/vrrp-conflicts.ts';
+import { listStateAlarms } from '../../../src/agent/supervisor/report/state-alarms.ts';
 import { instanceState } from '../../controller/host/facts/agent-state-fixture.ts';
 
 const router = { source: '10.77.1.99', isKnown: false, version: 3, priority: 200, addresses: ['10.77.1.200'], since: 1, at: 2 } as const; // biome-ignore format: short
 const owner = { address: '10.77.1.100', interface: 'eth1', mac: '02:00:00:00:00:99' };
 
+const listAlarms = (instance) =>
+  listStateAlarms({ checks: [], vrrp: { instances: [instance] } }).map(({ message }) => message);
+
 describe('conflict alarms', () => {
   it('are empty without conflicts or with an older agent', () => {
-    expect(formatConflictAlarms(instanceState())).toEqual([]);
-    expect(formatConflictAlarms(instanceState({ strangers: [], owners: [] }))).toEqual([]);
+    expect(listAlarms(instanceState())).toEqual([]);
+    expect(listAlarms(instanceState({ strangers: [], owners: [] }))).toEqual([]);
   });
 
   it.each([
@@ -26,7 +29,7 @@ describe('conflict alarms', () => {
     ],
   ])('name the router that uses our VRID and its addresses', (item, alarm) => {
     // biome-ignore format: a table
-    expect(formatConflictAlarms(instanceState({ strangers: [{ ...item, addresses: [...item.addresses] }] }))).toEqual([alarm]);
+    expect(listAlarms(instanceState({ strangers: [{ ...item, addresses: [...item.addresses] }] }))).toEqual([alarm]);
   });
 
   it.each([
@@ -42,6 +45,6 @@ describe('conflict alarms', () => {
     ],
   ])('name the host that uses our VIP', (item, vips, alarm) => {
     // biome-ignore format: a table
-    expect(formatConflictAlarms(instanceState({ state: 'FAULT', vips, owners: [item] }))).toEqual([alarm]);
+    expect(listAlarms(instanceState({ state: 'FAULT', vips, owners: [item] }))).toEqual([alarm]);
   });
 });

@@ -1,21 +1,23 @@
 /** Collects the current state of every component for `GET /v1/state`. */
 
+import type { Config } from '../../../model/config/config.ts';
 import { getDrainSettings } from '../../../model/config/drain-settings.ts';
-import type { AgentState } from '../../../model/status/agent-state.ts';
+import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
+import type { Finding } from '../../../model/finding.ts';
+import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../../model/status/capabilities.ts';
-import { formatCommandAlarms } from '../../../model/status/notify-commands.ts';
-import { formatTrackerAlarm } from '../../../model/status/vrrp-tracker-status.ts';
 import type { Trial } from '../../config/active-config.ts';
 import { getVrrpAlarms } from '../../failover/vrrp-requests.ts';
 import { getSetAsideAlarms } from '../../runtime/set-aside-files.ts';
 import { WallClockOffset } from '../../runtime/wall-clock-offset.ts';
 import { countDeliveredConnections } from '../../table/local-delivery-plan.ts';
+import type { InstanceReport } from '../../vrrp/protocol/supervisor-messages.ts';
 import type { Components } from '../components.ts';
 import type { SupervisorSystem } from '../system.ts';
 import { CheckReport } from './check-report.ts';
 import { reportExternalVips } from './external-vip-report.ts';
 import { listDrainingEntries, TableReport } from './ipvs-table-report.ts';
-import { buildAgentState } from './state-report.ts';
+import { listStateAlarms, toAlarms } from './state-alarms.ts';
 
 export class StateCollector {
   readonly #components: Components;
@@ -33,60 +35,86 @@ export class StateCollector {
   }
 
   collect(): AgentState {
-    const { activeConfig, ipvsController, overrides, roles, handOvers, vrrpClient, trackers } = this.#components;
+    const { activeConfig, ipvsController, overrides, vrrpClient, peerSync, checks } = this.#components;
+    const { clock, release } = this.#options;
     const toEpochMs = this.#wallOffset.getConverter();
-    const { state: view, desiredServices } = ipvsController;
-    const { prober, policies } = this.#components.checks;
-    const { peerSync } = this.#components;
-    const config = activeConfig.stored?.config ?? null;
-    const [bgp, commands] = [this.#components.announcer.state, this.#components.notifications.commands.states];
-    const getState = (key: string) => prober.getState(key);
-    const state = buildAgentState({
-      config,
-      self: activeConfig.stored?.self ?? '',
-      table: {
-        leaving: listDrainingEntries(config, view),
-        errors: view.errors,
-        delivered: countDeliveredConnections(view.entries),
+    const { state: table, desiredServices, standbyServices: waiting, settings } = ipvsController;
+    const { stored, error } = activeConfig;
+    const { report } = vrrpClient;
+    const config = stored?.config ?? null;
+    const delivered = countDeliveredConnections(table.entries);
+    const getState = (key: string) => checks.prober.getState(key);
+    const state: AgentState = {
+      schema: 1,
+      cluster: config?.cluster ?? '',
+      director: stored?.self ?? '',
+      at: clock.wall(),
+      release: release.hash,
+      version: release.version,
+      startedAt: this.#startedAt,
+      config: { hash: stored?.hash ?? '', generation: stored?.generation ?? 0, error },
+      vrrp: {
+        alive: vrrpClient.isAlive,
+        ...(report?.release !== undefined && { release: report.release }),
+        latenessMs: report?.latenessMs ?? { last: 0, worst: 0 },
+        instances: (report?.instances ?? []).map((instance) => this.#reportInstance(instance, config)),
       },
-      services: this.#table.build(config, desiredServices, view),
-      checks: this.#checks.build({ plan: prober.plan, getState, nowMs: this.#options.clock.now(), toEpochMs }),
-      policies: policies.states(toEpochMs),
       neverServed: this.#components.servedListeners.neverServed,
-      waiting: ipvsController.standbyServices,
-      sync: ipvsController.settings.sync,
-      overrides: overrides.all,
-      overridesWriteError: overrides.writeProblem,
-      holds: roles.holds,
-      relays: handOvers.state,
-      lent: this.#components.temporarySysctls.all,
+      ipvs: {
+        inSync: table.errors.length === 0,
+        error: table.errors[0] ?? null,
+        leaving: [...listDrainingEntries(config, table)],
+        ...(delivered !== undefined && { delivered }),
+        services: [...this.#table.build(config, desiredServices, table)],
+      },
+      ...(settings.sync && { sync: settings.sync }),
+      checks: [...this.#checks.build({ plan: checks.prober.plan, getState, nowMs: clock.now(), toEpochMs })],
+      policies: [...checks.policies.states(toEpochMs)],
+      ...(waiting.length > 0 && { waiting: [...waiting] }),
+      overrides: [...overrides.all],
+      ...(overrides.writeProblem && { overridesWriteError: overrides.writeProblem }),
+      holds: this.#components.roles.holds,
       exchange: { ...peerSync.readFingerprints(), peers: peerSync.peers(toEpochMs) },
-      vrrp: { alive: vrrpClient.isAlive, report: vrrpClient.report },
-      describeTracker: (tracker) => trackers.describe(tracker),
-      alarms: [
-        ...this.#collectAlarms(),
-        ...view.errors,
-        ...ipvsController.probePaths.problems,
-        ...this.#components.notifications.problems,
-        ...commands.flatMap(formatCommandAlarms),
-        ...new Set(bgp?.announcements.flatMap(({ trackers = [] }) => trackers.flatMap(formatTrackerAlarm))),
-      ],
-      metadata: this.#collectMetadata(),
-    });
-    const resync = this.#components.resync.states;
-    const { trial, undone } = activeConfig;
+      alarms: [],
+      ...this.#collectOptional(toEpochMs),
+      decisions: this.#collectDecisions(),
+      ...reportExternalVips(config, this.#options.findLocalInterfaces),
+      ...(config && { drainSettings: getDrainSettings(config) }),
+      blocks: this.#components.blocks.state,
+      capabilities: [...CAPABILITIES],
+    };
+    const all = [...this.#collectAlarms(), ...listStateAlarms(state)];
+    const findings = [...new Map(all.map((own) => [`${own.service} ${own.message}`, own])).values()];
+    return { ...state, alarms: [...new Set(findings.map(({ message }) => message))], findings };
+  }
+
+  #collectOptional(toEpochMs: (ms: number) => number): Partial<AgentState> {
+    const { activeConfig, announcer, notifications, handOvers, temporarySysctls } = this.#components;
+    const [{ trial, undone }, bgp, commands] = [activeConfig, announcer.state, notifications.commands.states];
+    const [relays, lent, resync] = [handOvers.state, temporarySysctls.all, this.#components.resync.states];
     return {
-      ...state,
+      ...(relays.length > 0 && { relays }),
+      ...(Object.keys(lent).length > 0 && { lent }),
       ...(trial && { trial: reportTrial(trial, toEpochMs) }),
       ...(!trial && undone && { undoneTrial: undone }),
       ...(commands.length > 0 && { commands }),
       ...(bgp && { bgp }),
-      decisions: this.#collectDecisions(),
-      ...reportExternalVips(config, this.#options.findLocalInterfaces),
-      ...(config && { drainSettings: getDrainSettings(config) }),
       ...(resync && { resync }),
-      blocks: this.#components.blocks.state,
-      capabilities: [...CAPABILITIES],
+    };
+  }
+
+  #reportInstance(report: InstanceReport, config: Config | null): InstanceState {
+    const configured = config?.instances.find(({ name }) => name === report.name);
+    const { vips, probingVips, transitions = 0, trackers = [], owners = [], strangers = [], ...rest } = report;
+    return {
+      ...rest,
+      vips: [...vips],
+      ...(probingVips && { probingVips: [...probingVips] }),
+      owners: [...owners],
+      strangers: strangers.map((router) => ({ ...router, addresses: [...router.addresses] })),
+      transitions,
+      trackers: trackers.map((tracker) => this.#components.trackers.describe(tracker)),
+      ...(configured && { speech: getVrrpParameters(configured) }),
     };
   }
 
@@ -105,28 +133,23 @@ export class StateCollector {
     }));
   }
 
-  #collectAlarms(): string[] {
-    const { activeConfig, peerSync, keyRotation, roles, vrrpClient } = this.#components;
+  #collectAlarms(): Finding[] {
+    const { activeConfig, peerSync, keyRotation, roles, vrrpClient, ipvsController, blocks } = this.#components;
     const { fs, journal, stateFolder, runtimeFolder } = this.#options;
     return [
       ...this.#components.sysctlMonitor.alarms,
-      ...this.#components.blocks.alarms,
-      ...this.#components.ipvsController.settings.alarms,
+      ...toAlarms('agent.rules_failed', [...blocks.alarms, ...ipvsController.settings.alarms]),
       ...journal.alarms,
       ...getSetAsideAlarms(fs, [stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
       ...peerSync.alarms(),
-      ...this.#components.resync.alarms,
+      ...toAlarms('agent.resync_failed', this.#components.resync.alarms),
       ...roles.alarms,
       ...keyRotation.alarms(),
+      ...toAlarms('agent.table_error', ipvsController.state.errors),
+      ...toAlarms('agent.probe_failed', ipvsController.probePaths.problems),
+      ...toAlarms('agent.alert_failed', this.#components.notifications.problems),
     ];
-  }
-
-  #collectMetadata(): Pick<AgentState, 'at' | 'release' | 'version' | 'startedAt' | 'config'> {
-    const { stored, error } = this.#components.activeConfig;
-    const { hash, version } = this.#options.release;
-    const config = { hash: stored?.hash ?? '', generation: stored?.generation ?? 0, error };
-    return { at: this.#options.clock.wall(), release: hash, version, startedAt: this.#startedAt, config };
   }
 }
 

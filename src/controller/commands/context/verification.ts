@@ -1,5 +1,7 @@
 /** Opens the connections that a cluster verification needs, and prints its result. */
-import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+
+import type { VerificationReport } from '../../../model/finding.ts';
+import { formatMerged, mergeFindings } from '../../judge/verify/merge-findings.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
@@ -39,15 +41,16 @@ export function printVerification({ findings }: VerificationReport, output: Outp
     warning: (text: string) => output.warn(text),
     failure: (text: string) => output.error(text),
   } as const;
-  const others = findings.filter(({ code }) => code !== 'path.sampled');
-  printSampleSize(findings, output);
+  const merged = mergeFindings(findings);
+  const sample = merged.find(({ code }) => code === 'path.sampled');
+  if (sample !== undefined) output.note(sample.message);
   for (const severity of ['not-verified', 'warning', 'failure'] as const) {
-    const distinct = pickDistinct(others.filter((finding) => finding.severity === severity));
+    const distinct = merged.filter((finding) => finding.severity === severity && finding !== sample);
     const shown = output.verbosity > 0 ? distinct : distinct.slice(0, MAX_PRINTED[severity]);
     const more = distinct.length > shown.length ? ` (and ${distinct.length - shown.length} more; -v shows all)` : '';
-    for (const finding of shown) printers[severity](`${finding.message}${finding === shown.at(-1) ? more : ''}`);
-    if (severity === 'failure')
-      for (const hint of new Set(shown.flatMap(({ hints }) => hints))) output.note(`hint: ${hint}`);
+    for (const finding of shown) printers[severity](`${formatMerged(finding)}${finding === shown.at(-1) ? more : ''}`);
+    const fixes = severity === 'failure' ? shown.flatMap(({ hints }) => hints) : [];
+    for (const hint of new Set(fixes)) output.note(`hint: ${hint}`);
   }
 }
 
@@ -59,21 +62,8 @@ export function listVerificationProblems(report: VerificationReport | null): Com
   return [{ kind: 'failed', message: `the cluster fails its verification: ${why}`, why, hints: [] }];
 }
 
-function printSampleSize(findings: readonly VerificationFinding[], output: Output): void {
-  const sample = findings.find(({ code }) => code === 'path.sampled');
-  if (sample !== undefined) output.note(sample.message);
-}
-
 /** Describes the failures in one line, for the result of a playbook task. */
 export function describeFailures({ findings }: VerificationReport): string {
-  const failures = pickDistinct(findings.filter(({ severity }) => severity === 'failure'));
-  return failures
-    .slice(0, MAX_PRINTED.failure)
-    .map(({ message }) => message)
-    .join('; ');
-}
-
-/** Removes findings with duplicate messages. Every director reports a realserver's fault with the same message. */
-function pickDistinct(findings: readonly VerificationFinding[]): VerificationFinding[] {
-  return [...new Map(findings.map((finding) => [finding.message, finding])).values()];
+  const failures = mergeFindings(findings.filter(({ severity }) => severity === 'failure'));
+  return failures.slice(0, MAX_PRINTED.failure).map(formatMerged).join('; ');
 }

@@ -1,6 +1,6 @@
 /** Text and JSON output of `lvsctl failover`. */
 
-import type { VerificationReport } from '../../../model/status/verification.ts';
+import type { VerificationReport } from '../../../model/finding.ts';
 import { formatInstanceNames } from '../../judge/verify/path-finding.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';

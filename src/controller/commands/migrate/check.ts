@@ -7,7 +7,7 @@ import { serializeConfigForHash } from '../../host/desired/agent-config.ts';
 import { listMixedConfigs } from '../../host/desired/keepalived-peer-config.ts';
 import { isKeepalivedRunning, KEEPALIVED_UNIT } from '../../host/operations/keepalived-service.ts';
 import { type DirectorMigrationState, getMigrationState } from '../../jobs/migrate/director-state.ts';
-import { type Findings, mergeFindings } from '../../jobs/migrate/findings.ts';
+import { combineFindings, type Findings } from '../../jobs/migrate/findings.ts';
 import { type MigrationPlan, planMigration } from '../../jobs/migrate/plan.ts';
 import { withRaisedPriority } from '../../jobs/migrate/raise-priority.ts';
 import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
@@ -100,7 +100,7 @@ async function checkDirector(
   const { vrrpProblems, services, remarks, losses } = compareKeepalivedConfig(config, director, keepalived);
   const inFiles = { problems: [...vrrpProblems, ...services], warnings: remarks, losses };
   if (!isMigrated) return inFiles;
-  return mergeFindings([
+  return combineFindings([
     inFiles,
     await verifyBehaviour({ config, director, facts, connection, allowsFault }, keepalived),
   ]);
@@ -114,7 +114,7 @@ async function checkReturn(
 ): Promise<Findings> {
   const keepalived = await readKeepalivedDirector(connection);
   const losses = listLossesOnReturn(config, keepalived.parsed, keepalived.host.markRules);
-  if (!mustMatch) return mergeFindings([{ losses }]);
+  if (!mustMatch) return combineFindings([{ losses }]);
   const { vrrpProblems, services, remarks } = compareKeepalivedConfig(config, target.wanted.host, keepalived);
   return { problems: vrrpProblems, warnings: [...services, ...remarks], losses };
 }

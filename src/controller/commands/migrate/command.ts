@@ -3,7 +3,7 @@
  */
 
 import { Command } from 'commander';
-import type { VerificationReport } from '../../../model/status/verification.ts';
+import type { VerificationReport } from '../../../model/finding.ts';
 import { type MigrationOutcome, migrate as runMigration } from '../../jobs/migrate/migrate.ts';
 import type { MigrationPlan } from '../../jobs/migrate/plan.ts';
 import {

@@ -1,6 +1,6 @@
 /** Text and JSON output of `lvsctl migrate`: the plan and the result. */
 
-import type { VerificationReport } from '../../../model/status/verification.ts';
+import type { VerificationReport } from '../../../model/finding.ts';
 import type { DirectorMigrationState } from '../../jobs/migrate/director-state.ts';
 import type { MigrationOutcome } from '../../jobs/migrate/migrate.ts';
 import type { Output } from '../../output/output.ts';

@@ -2,7 +2,7 @@
 
 import { listKeepalivedScripts } from '../../convert/keepalived/keepalived-scripts.ts';
 import { scriptLinesFact } from '../../host/facts/keepalived.ts';
-import { type Findings, mergeFindings } from '../../jobs/migrate/findings.ts';
+import { combineFindings, type Findings } from '../../jobs/migrate/findings.ts';
 import { findSandboxWarnings, listSandboxedNotifyCommands } from '../../jobs/migrate/sandboxed-notify-commands.ts';
 import { verifyAdvertisements } from '../../jobs/migrate/verify-advertisements.ts';
 import { type ScriptVerification, verifyScripts } from '../../jobs/migrate/verify-scripts.ts';
@@ -18,7 +18,7 @@ export async function verifyBehaviour(
   const keepalivedScripts = listKeepalivedScripts(config, parsed);
   const commands = listSandboxedNotifyCommands(config, director);
   const paths = [...new Set(commands.flatMap((command) => command.paths))];
-  return mergeFindings([
+  return combineFindings([
     await verifyAdvertisements(config, director, { connection, architecture: facts.system.architecture }, addresses),
     await verifyScripts({ ...subject, keepalivedScripts }),
     { warnings: findSandboxWarnings(commands, await readFact(connection, scriptLinesFact, { paths, pattern: '.' })) },

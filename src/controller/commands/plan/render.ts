@@ -62,13 +62,14 @@ export function buildPlanDocument(cluster: string, plans: readonly HostPlan[], d
     cluster,
     ...details?.cluster,
     changes: plans.reduce((sum, { changes }) => sum + changes.length, 0),
-    hosts: plans.map(({ host, role, changes, problems, warnings, unmanaged, failure }) => ({
+    hosts: plans.map(({ host, role, changes, problems, warnings, findings, unmanaged, failure }) => ({
       host,
       role,
       changes,
       ...(details?.contents.has(host) ? { files: details.contents.get(host) } : {}),
       problems,
       warnings,
+      findings,
       unmanaged,
       unreadable: failure === null ? null : { kind: failure.kind, message: failure.message, hints: failure.hints },
     })),

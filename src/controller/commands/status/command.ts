@@ -3,11 +3,11 @@
 import { addAbortListener } from 'node:events';
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
+import type { VerificationReport } from '../../../model/finding.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { isRead } from '../../../model/status/director-view.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
 import { collectRates } from '../../../model/status/traffic-rates.ts';
-import type { VerificationReport } from '../../../model/status/verification.ts';
 import { verifyState } from '../../judge/verify/state-verification.ts';
 import { toReport } from '../../judge/verify/verdict.ts';
 import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';

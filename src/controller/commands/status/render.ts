@@ -1,5 +1,6 @@
 /** Text and JSON output of `lvsctl status`. Tables have no borders, so that grep and awk can read them. Does no I/O. */
 
+import { toReleased, type VerificationReport } from '../../../model/finding.ts';
 import { groupServiceLines } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildAnnouncementRows, buildSessionRows } from '../../../model/status/announcements.ts';
@@ -21,7 +22,6 @@ import type { StatusDocument } from '../../../model/status/status-json-output.ts
 import { buildVrrpRows, formatIpvsTable } from '../../../model/status/status-tables.ts';
 import { formatRates, type RatedService } from '../../../model/status/traffic-rates.ts';
 import { formatRecentUndo } from '../../../model/status/trial.ts';
-import type { VerificationReport } from '../../../model/status/verification.ts';
 import { listAlarms } from '../../judge/verify/select-findings.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
 import type { Output } from '../../output/output.ts';
@@ -61,7 +61,7 @@ export function buildStatusDocument(
     alarms: listAlarms(verification.findings, views),
     ineffectiveOverrides: findIneffectiveOverrides(listReadStates(views)),
     blocks: collectBlocks(listReadStates(views)),
-    verification,
+    verification: { ...verification, findings: verification.findings.map(toReleased) },
   };
 }
 

@@ -1,5 +1,5 @@
 /** Prints the result of `lvsctl withdraw` and `lvsctl announce`. */
-import type { VerificationReport } from '../../../model/status/verification.ts';
+import type { VerificationReport } from '../../../model/finding.ts';
 import type { CommandProblem } from '../../output/command-result.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';

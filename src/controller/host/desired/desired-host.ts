@@ -194,6 +194,8 @@ export interface InboundTraffic {
    * address `from` and the source port `port`, and arrive on one of `interfaces`.
    */
   readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
+  /** The service whose requests or replies these are. */
+  readonly service?: string;
   /** Why the firewall must let these packets in, as shown to the operator. */
   readonly purpose: string;
 }

@@ -40,6 +40,7 @@ export function listClientTraffic(
         ...(usualInterface === undefined || usualInterface === 'lo' ? {} : { usualInterface }),
         ...(isTracked ? {} : { halfSeen: true }),
         ...(untracked.has(listener) && { untracked: true }),
+        service: service.name,
         purpose: `service ${service.name}`,
       };
     }),
@@ -93,6 +94,7 @@ function listNatReplies(service: ServiceConfig, interfaces: readonly string[], t
         forwarded: { from, interfaces },
         ...(tracksAll || usesFtpHelper(service, listener) ? {} : { halfSeen: true }),
         isReply: true,
+        service: name,
         purpose: `replies of service ${name}`,
       }),
     ),

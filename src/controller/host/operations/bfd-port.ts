@@ -1,4 +1,6 @@
 /** Moves BIRD's BFD to a source port that RFC 5881 allows. BIRD keeps a port until its BFD protocol restarts. */
+
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { BFD_PROTOCOL } from '../desired/bird-config.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -19,7 +21,7 @@ export const renewBfdPort: Operation = {
   },
 };
 
-export function listBfdPortWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+export function listBfdPortWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   const problem = findPortProblem(desired, facts);
   if (problem === undefined || problem.fix === 'restart') return [];
   const { key, first } = problem.allowed;
@@ -27,7 +29,13 @@ export function listBfdPortWarnings(desired: DesiredHost, facts: HostFacts): str
     problem.fix === 'range'
       ? `Remove ${key} from the director's \`sysctl\`, or let it start at ${first}.`
       : `A new port would interrupt the sessions that work. After the apply, run: lvsctl maintain ${desired.host} --run 'systemctl restart bird'`;
-  return [`a BFD session is down, and some routers drop packets from its source port ${problem.port}. ${fix}`];
+  return [
+    hostFinding(
+      'host.bgp_doubt',
+      `a BFD session is down, and some routers drop packets from its source port ${problem.port}`,
+      fix,
+    ),
+  ];
 }
 
 interface PortProblem {

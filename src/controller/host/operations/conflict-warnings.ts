@@ -2,7 +2,9 @@
  * Warns about other software that may change a director's addresses or IPVS table, and about a RIP that belongs to
  * another host. These warnings do not stop an apply.
  */
+
 import { formatEndpoint, getHostPrefix } from '../../../model/address.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
@@ -16,11 +18,7 @@ type ServiceState = AgentState['ipvs']['services'][number];
  */
 export const CLOUD_AGENT_UNITS = ['google-guest-agent.service', 'walinuxagent.service', 'waagent.service'] as const;
 
-/**
- * Returns warnings about other software that may change the director's addresses or IPVS table. The caller adds the
- * host name to each warning.
- */
-export function listConflictWarnings({ director }: DesiredHost, { rivals, units, agent }: HostFacts): string[] {
+export function listConflictWarnings({ director }: DesiredHost, { rivals, units, agent }: HostFacts): Finding[] {
   if (director === null || rivals === null) return [];
   const foreign = agent?.state
     ? listForeignServices(agent.state)
@@ -29,27 +27,44 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
   // Announced VIPs are on interfaces that no network manager configures.
   const endangersVips = (unit: string): boolean => isRunning(unit) && (!director.bgp || director.vips.length > 0);
   return [
-    ...Object.entries(endangersVips('systemd-networkd') ? rivals.networkd : {}).map(
-      ([name, file]) =>
-        `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface. The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in the [Network] section of ${toDropInPath(file)}.`,
+    ...Object.entries(endangersVips('systemd-networkd') ? rivals.networkd : {}).map(([name, file]) =>
+      hostFinding(
+        'host.rival_program',
+        `systemd-networkd removes the VIPs from ${name} whenever it reconfigures the interface`,
+        `The agent restores them within 100 ms. To prevent this, set KeepConfiguration=yes in the [Network] section of ${toDropInPath(file)}.`,
+      ),
     ),
-    ...(endangersVips('NetworkManager') ? [...new Set(rivals.networkManager)] : []).map(
-      (name) =>
-        `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection. The agent restores them within 100 ms. Make another director MASTER (lvsctl failover) before you reactivate it.`,
+    ...(endangersVips('NetworkManager') ? [...new Set(rivals.networkManager)] : []).map((name) =>
+      hostFinding(
+        'host.rival_program',
+        `NetworkManager removes the VIPs from ${name} whenever it reactivates the connection`,
+        `The agent restores them within 100 ms. Make another director MASTER (lvsctl failover) before you reactivate it.`,
+      ),
     ),
     ...(rivals.dhcpcd
       ? [
-          "dhcpcd is running. VRRP uses the director's own address, which must not change. If that address comes from DHCP, reserve it on the DHCP server.",
+          hostFinding(
+            'host.rival_program',
+            'dhcpcd is running',
+            "VRRP uses the director's own address, which must not change. If that address comes from DHCP, reserve it on the DHCP server.",
+          ),
         ]
       : []),
     ...(rivals.kubeProxy && director.endpoints.length > 0 ? [describeKubeProxy(director)] : []),
-    ...CLOUD_AGENT_UNITS.filter((unit) => units[unit]?.active).map(
-      (unit) => `${unit} is running and may remove addresses that the cloud provider has not assigned, including VIPs.`,
+    ...CLOUD_AGENT_UNITS.filter((unit) => units[unit]?.active).map((unit) =>
+      hostFinding(
+        'host.rival_program',
+        `${unit} is running and may remove addresses that the cloud provider has not assigned, including VIPs.`,
+      ),
     ),
     ...(foreign.length === 0
       ? []
       : [
-          `IPVS has services that are not in the topology (${formatShortList(foreign)}). lvsctl does not change them. If another program created them, disable it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D, and from the rules that ipvsadm.service loads at boot.`,
+          hostFinding(
+            'host.rival_program',
+            `IPVS has services that are not in the topology (${formatShortList(foreign)})`,
+            `lvsctl does not change them. If another program created them, disable it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D, and from the rules that ipvsadm.service loads at boot.`,
+          ),
         ]),
   ];
 }
@@ -62,20 +77,27 @@ function toDropInPath(networkFile: string): string {
   return `/etc/systemd/network/${networkFile.slice(networkFile.lastIndexOf('/') + 1)}.d/keep.conf`;
 }
 
-function describeKubeProxy({ endpoints }: DesiredDirector): string {
+function describeKubeProxy({ endpoints }: DesiredDirector): Finding {
   const networks = [...new Set(endpoints.map(({ address }) => `${address}/${getHostPrefix(address)}`))];
-  return `kube-proxy runs in IPVS mode here (kube-ipvs0 exists). It deletes IPVS services that it does not know, which resets their connections. Make sure that ipvs.excludeCIDRs in its configuration covers ${formatShortList(networks)}.`;
+  return hostFinding(
+    'host.rival_program',
+    `kube-proxy runs in IPVS mode here (kube-ipvs0 exists)`,
+    `It deletes IPVS services that it does not know, which resets their connections. Make sure that ipvs.excludeCIDRs in its configuration covers ${formatShortList(networks)}.`,
+  );
 }
 
 /**
  * Warns if a realserver does not have its RIP on any interface. This is usually a typo, and the health checks then test
  * another host. It is only a warning, because the address may be forwarded to the realserver.
  */
-export function listMissingRipWarnings({ serves }: DesiredHost, { network: { addresses } }: HostFacts): string[] {
+export function listMissingRipWarnings({ serves }: DesiredHost, { network: { addresses } }: HostFacts): Finding[] {
   const missing = serves.map(({ rip }) => rip).filter((rip) => !addresses.some(({ address }) => address === rip));
-  return (addresses.length === 0 ? [] : [...new Set(missing)]).map(
-    (rip) =>
-      `this host does not have the address ${rip}, its rip in the topology. Correct the rip, unless that address is forwarded to this host.`,
+  return (addresses.length === 0 ? [] : [...new Set(missing)]).map((rip) =>
+    hostFinding(
+      'host.rip_missing',
+      `this host does not have the address ${rip}, its rip in the topology`,
+      `Correct the rip, unless that address is forwarded to this host.`,
+    ),
   );
 }
 

@@ -1,4 +1,6 @@
 /** Chooses the size of the IPVS connection table, which cannot be changed while IPVS is loaded. */
+
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { isKernelBefore } from './kernel-version.ts';
@@ -21,19 +23,27 @@ export function chooseConnectionTableBits({ director }: DesiredHost, facts: Host
  * Returns a warning if the IPVS connection table does not have the configured size. The caller adds the host name to
  * the warning.
  */
-export function listConnectionTableWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+export function listConnectionTableWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   const desiredBits = desired.director?.connectionTableBits ?? null;
   const { bits, builtIn } = facts.connectionTable;
   if (desiredBits === null || bits === desiredBits) return [];
   if (desiredBits > OLD_KERNEL_MAX_BITS && chooseConnectionTableBits(desired, facts) !== desiredBits)
     return [
-      `the topology sets 2^${desiredBits} buckets for the IPVS connection table, but Linux ${facts.system.kernel} allows only 2^${OLD_KERNEL_MAX_BITS}, which it gets the next time ip_vs is loaded. For more, upgrade to Linux 6.5 or later, run lvsctl apply, and reboot.`,
+      hostFinding(
+        'host.hash_table_size',
+        `the topology sets 2^${desiredBits} buckets for the IPVS connection table, but Linux ${facts.system.kernel} allows only 2^${OLD_KERNEL_MAX_BITS}, which it gets the next time ip_vs is loaded`,
+        `For more, upgrade to Linux 6.5 or later, run lvsctl apply, and reboot.`,
+      ),
     ];
   if (bits === null) return [];
   const remedy = builtIn
     ? `ip_vs is built into this kernel, so add ip_vs.conn_tab_bits=${desiredBits} to the kernel command line`
     : 'The size cannot change while ip_vs is loaded';
   return [
-    `the IPVS connection table has 2^${bits} buckets, but the topology sets 2^${desiredBits}. ${remedy}. To use the new size, make another director MASTER (lvsctl failover) and reboot this one. This director keeps working until then.`,
+    hostFinding(
+      'host.hash_table_size',
+      `the IPVS connection table has 2^${bits} buckets, but the topology sets 2^${desiredBits}`,
+      `${remedy}. To use the new size, make another director MASTER (lvsctl failover) and reboot this one. This director keeps working until then.`,
+    ),
   ];
 }

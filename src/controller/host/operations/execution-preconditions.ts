@@ -1,4 +1,5 @@
 /** Checks that a director may run the agent's programs. Each message gives the cause and the fix. */
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { ExecutionFacts } from '../facts/execution-policy.ts';
@@ -14,11 +15,15 @@ const ACCESSES = [
   { perm: 'open', ftype: 'application/x-sharedlib' },
 ] as const;
 
-export function findExecutionProblems({ noexecMount, fapolicyd }: ExecutionFacts = {}): string[] {
-  const problems: string[] = [];
+export function findExecutionProblems({ noexecMount, fapolicyd }: ExecutionFacts = {}): Finding[] {
+  const problems: Finding[] = [];
   if (noexecMount !== undefined)
     problems.push(
-      `the agent runs from ${AGENT_PATHS.root}, but ${noexecMount} is mounted with noexec. Remove that option in /etc/fstab, and then run:\n    mount -o remount,exec ${quote(noexecMount)}`,
+      hostFinding(
+        'host.unsupported',
+        `the agent runs from ${AGENT_PATHS.root}, but ${noexecMount} is mounted with noexec`,
+        [`Remove that option in /etc/fstab, and then run:`, `mount -o remount,exec ${quote(noexecMount)}`],
+      ),
     );
   const denial = fapolicyd?.trustsRelease === false ? findDenial(fapolicyd.rules) : undefined;
   if (denial !== undefined) {
@@ -26,7 +31,10 @@ export function findExecutionProblems({ noexecMount, fapolicyd }: ExecutionFacts
       ? `printf '%s\\n' ${ALLOW_RULES.map(quote).join(' ')} >/etc/fapolicyd/rules.d/15-lvs-agent.rules`
       : `sed -i ${ALLOW_RULES.map((rule) => `-e ${quote(`1i ${rule}`)}`).join(' ')} /etc/fapolicyd/fapolicyd.rules`;
     problems.push(
-      `fapolicyd would block the agent with the rule \`${denial}\`. Allow the agent's folder, which only root can change:\n    ${add} && systemctl restart fapolicyd`,
+      hostFinding('host.unsupported', `fapolicyd would block the agent with the rule \`${denial}\``, [
+        `Allow the agent's folder, which only root can change:`,
+        `${add} && systemctl restart fapolicyd`,
+      ]),
     );
   }
   return problems;

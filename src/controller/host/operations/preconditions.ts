@@ -1,6 +1,7 @@
 /** Preconditions that are checked before a host is changed. Each message gives the cause and the fix. */
 
 import { isLinkLocal } from '../../../model/address.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -17,15 +18,11 @@ import { isKernelBefore } from './kernel-version.ts';
 import { findShareConflicts } from './share-conflicts.ts';
 import { checkDirectorSize } from './size-preconditions.ts';
 
-/**
- * Checks whether the host can be changed, and returns one message per problem, without the host name. A message may be
- * followed by lines of commands that fix the problem.
- */
 export function checkPreconditions(
   desired: DesiredHost,
   facts: HostFacts,
   firewall: 'manage' | 'check' | 'ignore',
-): string[] {
+): Finding[] {
   return [
     ...(desired.director ? [...checkDirector(desired, facts), ...checkDirectorSize(desired.director, facts)] : []),
     ...(desired.director?.commands ?? []).flatMap((command) => findCommandProblems(command, facts)),
@@ -36,7 +33,13 @@ export function checkPreconditions(
       : []),
     ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
-      .map(({ name }) => `kernel module ${name} is missing; ${suggestModuleFix([name], facts.system)}.`),
+      .map(({ name }) =>
+        hostFinding(
+          'host.unsupported',
+          `kernel module ${name} is missing`,
+          `${suggestModuleFix([name], facts.system)}.`,
+        ),
+      ),
     ...(desired.director ? findExecutionProblems(facts.execution) : []),
     ...findBgpProblems(desired, facts),
     ...findShareConflicts(desired, facts),
@@ -46,26 +49,48 @@ export function checkPreconditions(
   ];
 }
 
-function checkDirector(desired: DesiredHost, { system, units, network, agent }: HostFacts): string[] {
+function checkDirector(desired: DesiredHost, { system, units, network, agent }: HostFacts): Finding[] {
   const glibc = system.glibc?.split('.').map(Number) ?? null;
   const tooOld = glibc !== null && ((glibc[0] ?? 0) < 2 || ((glibc[0] ?? 0) === 2 && (glibc[1] ?? 0) < 28));
   return [
     ...(system.systemd
       ? []
-      : ['the agent requires systemd, which is not running on this host. Use a different host as director.']),
+      : [
+          hostFinding(
+            'host.unsupported',
+            'the agent requires systemd, which is not running on this host',
+            'Use a different host as director.',
+          ),
+        ]),
     ...(system.architecture === null ? [describeUnsupportedMachine(system.machine)] : []),
     ...(tooOld
-      ? [`the agent requires glibc 2.28 or later, but this host has ${system.glibc}. Upgrade the operating system.`]
+      ? [
+          hostFinding(
+            'host.unsupported',
+            `the agent requires glibc 2.28 or later, but this host has ${system.glibc}`,
+            `Upgrade the operating system.`,
+          ),
+        ]
       : []),
     ...(system.libstdcxx || agent?.state
       ? []
-      : ['the agent requires libstdc++.so.6. Install the package libstdc++6 (Debian) or libstdc++.']),
+      : [
+          hostFinding(
+            'host.unsupported',
+            'the agent requires libstdc++.so.6',
+            'Install the package libstdc++6 (Debian) or libstdc++.',
+          ),
+        ]),
     ...checkConflictingServices(desired, units),
     ...(desired.director?.interfaces ?? []).flatMap(({ name, address }) =>
       network.addresses.some((hostAddress) => hostAddress.device === name && hostAddress.address === address)
         ? []
         : [
-            `the topology expects ${address} on ${name}, but the interface does not have that address. Correct \`dip\` in the topology, or add the address to the host's network configuration.`,
+            hostFinding(
+              'host.address_missing',
+              `the topology expects ${address} on ${name}, but the interface does not have that address`,
+              `Correct \`dip\` in the topology, or add the address to the host's network configuration.`,
+            ),
           ],
     ),
   ];
@@ -75,25 +100,36 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent }: 
 export function checkKernelVersion(
   requirements: readonly KernelRequirement[],
   { kernel }: HostFacts['system'],
-): string[] {
+): Finding[] {
   return requirements
     .filter(({ atLeast }) => isKernelBefore({ kernel }, atLeast))
-    .map(
-      ({ what, atLeast }) =>
-        `${what}, which requires Linux ${atLeast.join('.')}, but this host runs ${kernel}. Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,
+    .map(({ what, atLeast }) =>
+      hostFinding(
+        'host.unsupported',
+        `${what}, which requires Linux ${atLeast.join('.')}, but this host runs ${kernel}`,
+        `Upgrade the kernel, or use \`tunnel: { type: ipip }\`.`,
+      ),
     );
 }
 
-function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units']): string[] {
+function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units']): Finding[] {
   return [
     ...(units[KEEPALIVED_UNIT]?.active
       ? [
-          `keepalived is running and would conflict with lvs-agent over the VIPs. Run lvsctl migrate ${host} to replace it; the migration can be undone.`,
+          hostFinding(
+            'host.conflict',
+            `keepalived is running and would conflict with lvs-agent over the VIPs`,
+            `Run lvsctl migrate ${host} to replace it; the migration can be undone.`,
+          ),
         ]
       : []),
     ...(units['ldirectord.service']?.active
       ? [
-          'ldirectord is running and would conflict with lvs-agent over the IPVS table. Stop it first (systemctl disable --now ldirectord).',
+          hostFinding(
+            'host.conflict',
+            'ldirectord is running and would conflict with lvs-agent over the IPVS table',
+            'Stop it first (systemctl disable --now ldirectord).',
+          ),
         ]
       : []),
   ];
@@ -103,7 +139,7 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
  * Reports each IPv6 VRRP instance whose interface has no link-local address. Multicast advertisements need such an
  * address as their source. The check must be made on the host, because the address is not part of the configuration.
  */
-function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): string[] {
+function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): Finding[] {
   const isOwn = ({ address }: HostAddress): boolean =>
     isLinkLocal(address) && !vips.some((vip) => vip.address === address);
   return instances
@@ -111,37 +147,56 @@ function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { address
       ({ source, interface: device }) =>
         source === null && !addresses.some((address) => address.device === device && isOwn(address)),
     )
-    .map(
-      ({ name, interface: device }) =>
-        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none. Enable IPv6 for the interface in the host's network configuration and in /etc/sysctl.d (disable_ipv6), or set \`transport: unicast\`.`,
+    .map(({ name, interface: device }) =>
+      hostFinding(
+        'host.unsupported',
+        `VRRP instance ${name} needs an IPv6 link-local address on ${device}, but there is none`,
+        `Enable IPv6 for the interface in the host's network configuration and in /etc/sysctl.d (disable_ipv6), or set \`transport: unicast\`.`,
+      ),
     );
 }
 
-function describeUnsupportedMachine(machine: string | null): string {
+function describeUnsupportedMachine(machine: string | null): Finding {
   const known = machine === null || machine === 'x86_64' || machine === 'aarch64';
   const what = known
     ? 'has no glibc for x86_64 or aarch64 (its dynamic loader, ld-linux, was not found)'
     : `is ${machine}`;
-  return `the agent requires x86_64 or aarch64 with glibc, but this host ${what}. Use a different host as director.`;
+  return hostFinding(
+    'host.unsupported',
+    `the agent requires x86_64 or aarch64 with glibc, but this host ${what}`,
+    `Use a different host as director.`,
+  );
 }
 
-function checkSystemd({ system }: HostFacts): string[] {
+function checkSystemd({ system }: HostFacts): Finding[] {
   return system.systemd
     ? []
     : [
-        'systemd is not running on this host. lvsctl needs it to restore VIPs, routes and firewall rules after a reboot.',
+        hostFinding(
+          'host.unsupported',
+          'systemd is not running on this host',
+          'lvsctl needs it to restore VIPs, routes and firewall rules after a reboot.',
+        ),
       ];
 }
 
-function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): string[] {
+function checkOnLink(address: DesiredHost['onLink'][number], { network }: HostFacts): Finding[] {
   const route = network.ways[address];
   if (route === undefined)
     return [
-      `there is no route to realserver ${address}. Direct routing requires it to be on the same network segment as the director.`,
+      hostFinding(
+        'host.not_on_link',
+        `there is no route to realserver ${address}`,
+        `Direct routing requires it to be on the same network segment as the director.`,
+      ),
     ];
   return route.via === null
     ? []
     : [
-        `realserver ${address} is behind the router ${route.via}, but direct routing requires the same network segment. Use mode tun or nat.`,
+        hostFinding(
+          'host.not_on_link',
+          `realserver ${address} is behind the router ${route.via}, but direct routing requires the same network segment`,
+          `Use mode tun or nat.`,
+        ),
       ];
 }

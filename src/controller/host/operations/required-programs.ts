@@ -1,4 +1,5 @@
 /** Finds the programs and firewall modules that an apply or the agent would need but the host lacks. */
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import type { Program } from '../facts/os-and-architecture.ts';
@@ -12,26 +13,33 @@ const DIRECT_RULE_PURPOSE = 'let firewalld exempt balanced connections from conn
 type Need = readonly [Program, purpose: string];
 
 /** @param release - the hash of the agent release that a director should run */
-export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: string | null): string[] {
+export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: string | null): Finding[] {
   const { system } = facts;
   const { programs, modules } = findMissingSupport(listAcceptRules(desired, facts), facts);
   const missing = [
     ...listNeeds(desired, facts, release).filter(([program]) => system.missingPrograms.includes(program)),
     ...programs.map((program): Need => [program, DIRECT_RULE_PURPOSE]),
   ];
-  const moduleProblem = `kernel modules are missing: ${modules.join(', ')} (to ${DIRECT_RULE_PURPOSE}); ${suggestModuleFix(modules, system)}.`;
+  const moduleProblem = hostFinding(
+    'host.unsupported',
+    `kernel modules are missing: ${modules.join(', ')} (to ${DIRECT_RULE_PURPOSE})`,
+    `${suggestModuleFix(modules, system)}.`,
+  );
   return [
     ...(missing.length > 0 ? [describeMissing(missing, facts)] : []),
     ...(modules.length > 0 ? [moduleProblem] : []),
   ];
 }
 
-function describeMissing(missing: readonly Need[], { system }: HostFacts): string {
+function describeMissing(missing: readonly Need[], { system }: HostFacts): Finding {
   const list = missing.map(([program, purpose]) => `${program} (to ${purpose})`).join(', ');
   const programs = missing.map(([program]) => program);
   const [command] = listInstallCommands(programs, [], system);
-  const fix = command === undefined ? ` ${listPackages(programs, system)}.` : `:\n    ${command}`;
-  return `required programs are missing: ${list}. Install the packages${fix}`;
+  const fix =
+    command === undefined
+      ? `Install the packages ${listPackages(programs, system)}.`
+      : ['Install the packages:', command];
+  return hostFinding('host.unsupported', `required programs are missing: ${list}`, fix);
 }
 
 function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | null): Need[] {

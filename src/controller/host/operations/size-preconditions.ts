@@ -1,4 +1,6 @@
 /** Refuses a valid topology that is too large for a host, before anything is changed. */
+
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { formatByteLimit, formatCount, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import type { DesiredDirector } from '../desired/desired-host.ts';
 import type { ManagedFile } from '../desired/managed-file.ts';
@@ -16,11 +18,15 @@ const SPLIT_ADVICE = 'spread the services over several clusters';
 export function checkDirectorSize(
   { configText, destinationCount }: DesiredDirector,
   { memoryKib, agent }: HostFacts,
-): string[] {
+): Finding[] {
   const configBytes = Buffer.byteLength(configText) + ENVELOPE_BYTES;
   if (configBytes > INPUT_LIMITS.agentConfigBytes)
     return [
-      `the agent's configuration would take ${Math.ceil(configBytes / MIB)} MiB, but the limit is ${formatByteLimit(INPUT_LIMITS.agentConfigBytes)}. Use fewer checks for each service, or ${SPLIT_ADVICE}.`,
+      hostFinding(
+        'host.too_large',
+        `the agent's configuration would take ${Math.ceil(configBytes / MIB)} MiB, but the limit is ${formatByteLimit(INPUT_LIMITS.agentConfigBytes)}`,
+        `Use fewer checks for each service, or ${SPLIT_ADVICE}.`,
+      ),
     ];
   const neededMib = Math.ceil(MEMORY.baseMib + (MEMORY.kibPerDestination * destinationCount) / 1024);
   // A director that already runs this many is not refused, so that it can still be upgraded or made smaller.
@@ -28,16 +34,23 @@ export function checkDirectorSize(
   if (destinationCount <= Math.max(SMALL_DESTINATIONS, running)) return [];
   if (memoryKib === undefined || memoryKib / 1024 >= neededMib) return [];
   return [
-    `${formatCount(destinationCount)} destinations need ${neededMib} MiB of memory, but this director has ${Math.floor(memoryKib / 1024)} MiB. Add memory, or ${SPLIT_ADVICE}.`,
+    hostFinding(
+      'host.too_large',
+      `${formatCount(destinationCount)} destinations need ${neededMib} MiB of memory, but this director has ${Math.floor(memoryKib / 1024)} MiB`,
+      `Add memory, or ${SPLIT_ADVICE}.`,
+    ),
   ];
 }
 
 /** lvsctl could not read a larger file back, so it would not know what it has set up. */
-export function checkFileSizes(files: readonly ManagedFile[]): string[] {
+export function checkFileSizes(files: readonly ManagedFile[]): Finding[] {
   return files
     .filter(({ content }) => Buffer.byteLength(content) > INPUT_LIMITS.managedFileBytes)
-    .map(
-      ({ path }) =>
-        `${path} would be larger than ${formatByteLimit(INPUT_LIMITS.managedFileBytes)}, which is the limit. Use port ranges in place of single ports, or ${SPLIT_ADVICE}.`,
+    .map(({ path }) =>
+      hostFinding(
+        'host.too_large',
+        `${path} would be larger than ${formatByteLimit(INPUT_LIMITS.managedFileBytes)}, which is the limit`,
+        `Use port ranges in place of single ports, or ${SPLIT_ADVICE}.`,
+      ),
     );
 }

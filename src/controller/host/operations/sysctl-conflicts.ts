@@ -6,6 +6,8 @@
  * - `sysctl -p` reads /etc/sysctl.conf alone.
  * - A glob pattern skips every key that the same run names literally, in an assignment or in a line `-KEY`.
  */
+
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import {
   MANAGED_SYSCTL_FILE,
@@ -28,15 +30,18 @@ interface FileLine extends SysctlLine {
 const ALIASES: Readonly<Record<string, string>> = { 'net.ipv4.ip_forward': 'net.ipv4.conf.all.forwarding' };
 
 /** Returns a warning for each line that overrides a sysctl of lvsctl at boot or when the sysctls are reloaded. */
-export function listSysctlFileWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+export function listSysctlFileWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   const runs = listRuns(desired, facts.sysctlFiles);
   return Object.entries(listWanted(desired)).flatMap(([key, wanted]) =>
     findConflicts(runs, key, wanted).map(({ path, line, value }) => {
       const effect = findEffect(desired, key, wanted);
       const when = path === SYSCTL_CONF ? '`sysctl -p`' : 'a reboot or `sysctl --system`';
       const result = effect === null ? '' : `, and then ${effect}`;
-      return toSingleLine(
-        `${path} sets ${key} to ${value}, but it must be ${wanted}; remove line ${line} of that file. Otherwise ${when} overrides the value${result}.`,
+      const cause = toSingleLine(`${path} sets ${key} to ${value}, but it must be ${wanted}`);
+      return hostFinding(
+        'host.sysctl_overridden',
+        cause,
+        `remove line ${line} of that file. Otherwise ${when} overrides the value${result}.`,
       );
     }),
   );

@@ -1,5 +1,6 @@
 /** Decides how the VRRP process of a director is replaced, so that a MASTER does not stop advertising. */
 
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS, AGENT_UNIT, renderVrrpReloadDropIn, renderVrrpUnit, VRRP_UNIT } from '../desired/agent-units.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
@@ -48,11 +49,15 @@ function postponesRestart({ director }: DesiredHost, { agent, files, system, uni
   return findCommandLine(files[MANAGED_PATHS.vrrpUnit]?.content) === wanted;
 }
 
-export function listVrrpUnitWarnings(desired: DesiredHost, facts: HostFacts, context: OperationContext): string[] {
+export function listVrrpUnitWarnings(desired: DesiredHost, facts: HostFacts, context: OperationContext): Finding[] {
   if (!postponesRestart(desired, facts)) return [];
   if (!hasUnitChanged(MANAGED_PATHS.vrrpUnit, VRRP_UNIT, desired, facts, context)) return [];
   return [
-    `${VRRP_UNIT} keeps its old systemd settings, because a restart on a MASTER can cause a failover. To use the new settings, make another director MASTER (lvsctl failover) and run lvsctl apply. A reboot also loads them.`,
+    hostFinding(
+      'host.left_over',
+      `${VRRP_UNIT} keeps its old systemd settings, because a restart on a MASTER can cause a failover`,
+      `To use the new settings, make another director MASTER (lvsctl failover) and run lvsctl apply. A reboot also loads them.`,
+    ),
   ];
 }
 

@@ -5,15 +5,14 @@
  */
 
 import { findPreviousService } from '../../../model/config/find-service.ts';
+import { createFinding, type Finding, hasCode, type VerificationReport } from '../../../model/finding.ts';
 import { formatCount } from '../../../model/input-limits.ts';
 import type { UndoneTrial } from '../../../model/status/agent-state.ts';
 import { findReadState, isRead, isUnread } from '../../../model/status/director-view.ts';
 import { formatUndoneTrial } from '../../../model/status/trial.ts';
-import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { type PathSample, SAMPLE_PATHS, samplePaths } from '../../judge/verify/path-sample.ts';
 import { findLostRoles, findRegressions } from '../../judge/verify/regressions.ts';
-import { createStateFinding, hasCode } from '../../judge/verify/state-finding.ts';
 import type { Verification } from '../../judge/verify/state-verification.ts';
 import { findUnprovenChecks } from '../../judge/verify/unproven-checks.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification, toReport } from '../../judge/verify/verdict.ts';
@@ -37,7 +36,7 @@ export interface ApplyVerification extends VerificationReport {
 }
 
 /** Says why a change with these findings is undone. */
-export function describeRefusal(findings: readonly VerificationFinding[]): string {
+export function describeRefusal(findings: readonly Finding[]): string {
   const isUnproven = findings.some((finding) => hasCode(finding, 'state.check_unproven'));
   return isUnproven ? 'the change could not be verified' : 'the change made things worse';
 }
@@ -53,7 +52,7 @@ export class ApplyVerifier {
    * The cached path findings of each director. `conditions` describes the cluster at the time of the test. An entry is
    * valid until that description changes.
    */
-  readonly #pathResults = new Map<string, { readonly conditions: string; readonly findings: VerificationFinding[] }>();
+  readonly #pathResults = new Map<string, { readonly conditions: string; readonly findings: Finding[] }>();
   #result: ApplyVerification | null = null;
 
   /** @param isForced - whether to skip the verification of each updated director, so that the apply always continues */
@@ -148,7 +147,7 @@ export class ApplyVerifier {
     const [firstHost] = hosts.toSorted((a, b) => Number(isDirector(b)) - Number(isDirector(a)));
     const unprepared = isPartOfApply ? findUnpreparedHosts(run) : new Set<string>();
     const required = hosts.flatMap(({ target, facts }) => (facts.agent?.state ? target.wanted.host : []));
-    const isRelevant = (finding: VerificationFinding): boolean => !dependsOnUnprepared(config, finding, unprepared);
+    const isRelevant = (finding: Finding): boolean => !dependsOnUnprepared(config, finding, unprepared);
     return this.#reportErrors(run, firstHost, async () => {
       const { findings, views } = await verifyCluster(this.access, {
         paths: false,
@@ -199,7 +198,7 @@ export class ApplyVerifier {
       );
       return { director, config, unchanged, views, heldInstances };
     };
-    const judge = ({ findings, views }: Verification): VerificationFinding[] => {
+    const judge = ({ findings, views }: Verification): Finding[] => {
       if (!isUpdated(views)) return [];
       const relevant = findings.filter((finding) => !dependsOnUnprepared(config, finding, unprepared));
       return findRegressions(baseline, describeUpdate(views), relevant);
@@ -218,7 +217,7 @@ export class ApplyVerifier {
     if (regressions.length === 0) regressions.push(...findUnprovenChecks(baseline, describeUpdate(state.views)));
     if (regressions.length > 0) return { ...state, findings: regressions };
     const paths = await this.#verifyPaths(run, access, state.views, [director]);
-    const isUnprobed = (finding: VerificationFinding): boolean =>
+    const isUnprobed = (finding: Finding): boolean =>
       finding.code === 'path.probe_unsupported' && finding.director === director;
     const unanswered = baseline.findings.some(isUnprobed) ? undefined : paths.find(isUnprobed);
     if (unanswered !== undefined)
@@ -235,7 +234,7 @@ export class ApplyVerifier {
     access: ClusterAccess,
     views: Verification['views'],
     directors: readonly string[],
-  ): Promise<VerificationFinding[]> {
+  ): Promise<Finding[]> {
     if (this.access.config.services.length === 0) return [];
     const describeConditions = (director: string): string => {
       const state = findReadState(views, director);
@@ -266,7 +265,7 @@ export class ApplyVerifier {
     const { cause, reason } = undone;
     const director = host.target.wanted.host;
     if (cause === 'worse' || cause === 'fault') {
-      const finding = createStateFinding('state.trial_undone', { director }, `${director}: ${reason}`);
+      const finding = createFinding('state.trial_undone', { director }, `${director}: ${reason}`);
       return this.#refuse(run, host, { findings: [finding], views }, cause === 'fault');
     }
     host.trial = undefined;
@@ -275,7 +274,7 @@ export class ApplyVerifier {
   }
 
   async #refuse(run: Run, canary: HostRun, regressions: Verification, isFault = false): Promise<false> {
-    const findings = regressions.findings.map((finding): VerificationFinding => ({ ...finding, severity: 'failure' }));
+    const findings = regressions.findings.map((finding): Finding => ({ ...finding, severity: 'failure' }));
     const reason = `${describeRefusal(findings)}: ${findings[0]?.message}`;
     const hasConflict = isFault || findings.some((finding) => hasCode(finding, 'state.address_conflict'));
     const change = { canary, factsBefore: this.#factsBefore, views: regressions.views, reason, hasConflict };

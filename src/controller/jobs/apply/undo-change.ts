@@ -1,8 +1,8 @@
 /** Returns the updated directors to their previous configuration after a change has made things worse. */
 import type { Config } from '../../../model/config/config.ts';
+import { type Finding, hasCode } from '../../../model/finding.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import {
   renderAgentConfigFile,
   serializeAgentConfig,
@@ -18,7 +18,6 @@ import { type Change, runCommand } from '../../host/operations/host-operation-in
 import { buildReleaseHoldsCommand, listHeldInstances } from '../../host/operations/vrrp-holds.ts';
 import { preserveSysctls } from '../../judge/plan/plan-single-service.ts';
 import { findRenames } from '../../judge/plan/renames.ts';
-import { hasCode } from '../../judge/verify/state-finding.ts';
 import { type ClusterAccess, verifyCluster } from '../../judge/verify/verify-cluster.ts';
 import { convergeHost, type HostRun, isDirector, type Run, reportActivity, runSteps } from '../../steps/run/run.ts';
 import type { ApplyBaseline, PreviousConfig } from './baseline.ts';
@@ -135,7 +134,7 @@ async function waitForRecovery(
   { config, findings }: ApplyBaseline,
   restored: readonly string[],
 ): Promise<void> {
-  const wasBroken = ({ code, service }: VerificationFinding): boolean =>
+  const wasBroken = ({ code, service }: Finding): boolean =>
     findings.some(
       (before) => before.code === code && before.service === service && hasCode(before, 'state.no_healthy_realserver'),
     );

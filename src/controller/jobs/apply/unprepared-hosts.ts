@@ -3,13 +3,12 @@
  * findings about them. Does no I/O.
  */
 import type { Config } from '../../../model/config/config.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { type Finding, hasCode } from '../../../model/finding.ts';
 import { hostRouteOperation } from '../../host/operations/default-route.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { addReturnRoute, removeReturnRoute } from '../../host/operations/nat-return-route.ts';
 import { addVips } from '../../host/operations/realserver-vips.ts';
 import { buildHostContext } from '../../judge/plan/plan.ts';
-import { hasCode } from '../../judge/verify/state-finding.ts';
 import type { Run } from '../../steps/run/run.ts';
 
 const ROUTE_OPERATIONS = [addReturnRoute.name, removeReturnRoute.name, hostRouteOperation.name];
@@ -28,11 +27,7 @@ export function findUnpreparedHosts({ hosts, shared }: Run): Set<string> {
 }
 
 /** Whether the finding is about a request that passes IPVS on its way to an unprepared host. */
-export function dependsOnUnprepared(
-  config: Config,
-  finding: VerificationFinding,
-  unprepared: ReadonlySet<string>,
-): boolean {
+export function dependsOnUnprepared(config: Config, finding: Finding, unprepared: ReadonlySet<string>): boolean {
   if (unprepared.size === 0 || finding.service === null) return false;
   const destinations = (config.services.find(({ name }) => name === finding.service)?.realservers ?? []).filter(
     ({ name }) => unprepared.has(name) && (finding.realserver ?? name) === name,

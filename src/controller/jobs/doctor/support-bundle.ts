@@ -2,9 +2,11 @@
  * Builds the support bundle of `lvsctl doctor`: one JSON document that describes the cluster, with secrets redacted.
  * Does no I/O.
  */
+
 import { maskUrlsInText } from '../../../model/config/webhook-url.ts';
+import { toReleased } from '../../../model/finding.ts';
+import type { Diagnosis } from '../../judge/diagnose/diagnose.ts';
 import type { ClusterEvidence } from '../../judge/diagnose/diagnostic-data.ts';
-import type { Finding } from '../../judge/diagnose/finding.ts';
 import { createRedactor } from '../../reach/records/find-secrets.ts';
 
 /**
@@ -13,7 +15,7 @@ import { createRedactor } from '../../reach/records/find-secrets.ts';
  */
 export function formatSupportBundle(
   evidence: ClusterEvidence,
-  findings: readonly Finding[],
+  findings: readonly Diagnosis[],
   topology: string,
   version: string,
 ): string {
@@ -23,8 +25,8 @@ export function formatSupportBundle(
     made: new Date().toISOString(),
     // A URL in a notify command can contain a token too.
     topology: maskUrlsInText(topology),
-    findings,
-    verification: evidence.verification,
+    findings: findings.map(toReleased),
+    verification: evidence.verification.map(toReleased),
     names: evidence.names,
     answers: evidence.answers,
     hosts: evidence.hosts.map(({ host, plan, read }) => ({

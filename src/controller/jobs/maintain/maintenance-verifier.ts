@@ -1,5 +1,7 @@
 /** Uses the cluster verification to decide whether a host may return to service after maintenance. */
-import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
+
+import type { Finding, VerificationReport } from '../../../model/finding.ts';
+import { formatMerged, mergeFindings } from '../../judge/verify/merge-findings.ts';
 import { isUnanswered } from '../../judge/verify/verdict.ts';
 import {
   type ClusterAccess,
@@ -11,11 +13,11 @@ import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
 
 export interface MaintenanceVerifier {
   /** Tests the paths to a drained realserver through every director. */
-  verifyRealserver(target: DrainTarget): Promise<readonly VerificationFinding[]>;
+  verifyRealserver(target: DrainTarget): Promise<readonly Finding[]>;
   /** Returns the failures that would affect clients if this director were MASTER. */
-  verifyDirector(director: string): Promise<readonly VerificationFinding[]>;
+  verifyDirector(director: string): Promise<readonly Finding[]>;
   /** Returns the findings of all directors, whether they serve clients or not. */
-  listFindings(): Promise<readonly VerificationFinding[]>;
+  listFindings(): Promise<readonly Finding[]>;
   verifyCluster(): Promise<VerificationReport>;
 }
 
@@ -45,7 +47,7 @@ export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVe
 export async function verifyDrainedRealserver(
   access: ClusterAccess,
   { realserver, services }: DrainTarget,
-): Promise<VerificationFinding[]> {
+): Promise<Finding[]> {
   const directors = access.config.directors.map(({ name }) => name);
   const findings = await verifyClusterPaths(access, { directors, services, realservers: [realserver] });
   return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
@@ -55,9 +57,9 @@ export async function verifyDrainedRealserver(
  * Returns the failures of one director. A service failure that also occurs on another director is left out, because
  * this director is not its cause.
  */
-export function findOwnFailures(findings: readonly VerificationFinding[], director: string): VerificationFinding[] {
+export function findOwnFailures(findings: readonly Finding[], director: string): Finding[] {
   const failures = findings.filter(hasNotPassed);
-  const isShared = ({ code, service, realserver }: VerificationFinding): boolean =>
+  const isShared = ({ code, service, realserver }: Finding): boolean =>
     service !== null &&
     failures.some(
       (other) =>
@@ -69,7 +71,7 @@ export function findOwnFailures(findings: readonly VerificationFinding[], direct
   return failures.filter((finding) => (finding.director ?? director) === director && !isShared(finding));
 }
 
-function hasNotPassed(finding: VerificationFinding): boolean {
+function hasNotPassed(finding: Finding): boolean {
   return finding.severity === 'failure' || isUnanswered(finding);
 }
 
@@ -79,11 +81,11 @@ export interface HostProblem {
 }
 
 /** Describes the failed and the unanswered tests among the findings, or returns null if there are none. */
-export function summarizeFailures(findings: readonly VerificationFinding[]): HostProblem | null {
-  const failures = findings.filter(hasNotPassed);
+export function summarizeFailures(findings: readonly Finding[]): HostProblem | null {
+  const failures = mergeFindings(findings.filter(hasNotPassed));
   if (failures.length === 0) return null;
   return {
-    why: [...new Set(failures.map(({ message }) => message))].join('; '),
+    why: failures.map(formatMerged).join('; '),
     hints: [...new Set(failures.flatMap(({ hints }) => hints))],
   };
 }

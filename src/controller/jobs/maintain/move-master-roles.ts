@@ -1,9 +1,9 @@
 /** Prepares a director for maintenance by moving its MASTER roles to other directors. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { hasCode } from '../../../model/finding.ts';
 import { type DirectorView, findReadState } from '../../../model/status/director-view.ts';
 import { RESYNC_LIMIT_MS } from '../../../model/status/resync.ts';
-import { hasCode } from '../../judge/verify/state-finding.ts';
 import { verifyState } from '../../judge/verify/state-verification.ts';
 import type { PollClock } from '../../reach/poll-clock.ts';
 import { formatConnectionCount } from '../../steps/drain/drain-messages.ts';

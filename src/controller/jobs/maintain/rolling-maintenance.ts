@@ -4,8 +4,8 @@
  * cluster is verified. host-life-cycle.ts has the rules for the return of a host.
  */
 
+import type { VerificationReport } from '../../../model/finding.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
-import type { VerificationReport } from '../../../model/status/verification.ts';
 import { getBatchSize } from '../../steps/run/batch-size.ts';
 import { getSystem } from '../../system.ts';
 import { listDrainTargets, type MaintainedHost } from './batches.ts';

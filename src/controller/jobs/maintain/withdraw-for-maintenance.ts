@@ -1,9 +1,9 @@
 /** Withdraws a director for its maintenance, and announces it again. An operator's own withdrawal is never changed. */
 import { listAnnouncementsOf } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
+import type { Finding } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import type { WithdrawalState } from '../../../model/status/bgp-state.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DirectorAgent } from '../../reach/director-agent.ts';
 import { HostError } from '../../reach/host-failure.ts';
 import type { PollClock } from '../../reach/poll-clock.ts';
@@ -43,7 +43,7 @@ export function findMaintenanceObjections(
   config: Config,
   states: readonly AgentState[],
   director: string,
-  findings?: readonly VerificationFinding[],
+  findings?: readonly Finding[],
 ): string[] {
   const own = states.find((state) => state.director === director);
   const views = states.map((state) => ({ director: state.director, state }));

@@ -6,7 +6,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig, VrrpRouterConfig } from '../../../model/config/vrrp-instance.ts';
 import type { CapturedAdvertisement } from './captured-advertisements.ts';
-import { type Findings, mergeFindings } from './findings.ts';
+import { combineFindings, type Findings } from './findings.ts';
 
 /** The name by which `--accept-loss` accepts that the advertisements were not compared. */
 export const UNVERIFIED_ADVERTISEMENTS = 'advertisements';
@@ -46,7 +46,7 @@ export function compareAdvertisements(config: Config, { director, ownAddresses, 
     name: 'vrrp_instance',
     message: `${source} advertises VRID ${vrid} (${formatAddresses(addresses)}), but the topology has no such instance`,
   }));
-  return mergeFindings([...routers.map((router) => judgeRouter(router, routers, packets)), { losses }]);
+  return combineFindings([...routers.map((router) => judgeRouter(router, routers, packets)), { losses }]);
 }
 
 function judgeRouter(
@@ -63,7 +63,7 @@ function judgeRouter(
     (packet) => hasSameVrid(router, packet) && (packet.isOutgoing || peers.includes(packet.source)),
   );
   const heard = [...withVip, ...fromRouters].filter((packet) => packet.interface === self.interface);
-  if (heard.length > 0) return mergeFindings(heard.map((packet) => judgePacket(router, packet)));
+  if (heard.length > 0) return combineFindings(heard.map((packet) => judgePacket(router, packet)));
   const elsewhere = withVip.find(({ isOutgoing }) => isOutgoing);
   if (elsewhere !== undefined)
     return {

@@ -9,7 +9,7 @@ export interface Findings {
 }
 
 /** Joins findings, and removes repeated messages. */
-export function mergeFindings(all: readonly Partial<Findings>[]): Findings {
+export function combineFindings(all: readonly Partial<Findings>[]): Findings {
   const losses = all.flatMap((findings) => findings.losses ?? []);
   return {
     problems: [...new Set(all.flatMap(({ problems = [] }) => problems))],

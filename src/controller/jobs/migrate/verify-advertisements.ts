@@ -3,7 +3,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { parseCapture } from './captured-advertisements.ts';
 import { compareAdvertisements, listRouters, UNVERIFIED_ADVERTISEMENTS } from './compare-advertisements.ts';
-import { type Findings, mergeFindings } from './findings.ts';
+import { combineFindings, type Findings } from './findings.ts';
 import { runOrThrow, TrialError, type TrialHost, withTemporaryProgram } from './temporary-program.ts';
 
 /** Added to the advertisement interval, for a busy MASTER. */
@@ -34,6 +34,6 @@ export async function verifyAdvertisements(
   } catch (error) {
     if (!(error instanceof TrialError)) throw error;
     const message = `cannot capture the advertisements, so it is not verified that keepalived and lvs-agent understand each other: ${error.message}`;
-    return mergeFindings([{ losses: [{ name: UNVERIFIED_ADVERTISEMENTS, message }] }]);
+    return combineFindings([{ losses: [{ name: UNVERIFIED_ADVERTISEMENTS, message }] }]);
   }
 }

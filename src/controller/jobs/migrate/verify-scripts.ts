@@ -9,7 +9,7 @@ import { pickRunAs, type RunAs } from '../../../model/config/schema/run-as.ts';
 import { listTrackedObjects } from '../../../model/config/vrrp-tracked-objects.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
-import { type Findings, mergeFindings } from './findings.ts';
+import { combineFindings, type Findings } from './findings.ts';
 import { buildTrialStep, canRunTrial, parseTrialResult, type TrialResult } from './script-trial.ts';
 
 /** A tracked script if `address` is null. Otherwise, a check of that realserver in the service `name`. */
@@ -37,7 +37,7 @@ export interface ScriptVerification {
 export async function verifyScripts(verification: ScriptVerification): Promise<Findings> {
   const findings: Partial<Findings>[] = [];
   for (const script of listScripts(verification)) findings.push(await verifyScript(verification, script));
-  return mergeFindings(findings);
+  return combineFindings(findings);
 }
 
 function listScripts({ config, director }: ScriptVerification): TimedScript[] {

@@ -1,6 +1,8 @@
 /** Diagnostic rules for VIPs without services: compares what listens on the MASTER and on each BACKUP. Does no I/O. */
+
 import type { Address } from '../../../model/address.ts';
 import { groupBySyncGroup, listNotifySections } from '../../../model/config/sync-group.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { HostDiagnostics } from '../../host/facts/diagnostics.ts';
 import {
   formatVipPorts,
@@ -9,8 +11,7 @@ import {
   listMissingPorts,
   type VipPort,
 } from '../verify/vip-ports.ts';
-import type { ClusterEvidence } from './diagnostic-data.ts';
-import type { Finding } from './finding.ts';
+import type { HostsEvidence } from './diagnostic-data.ts';
 
 interface Listener {
   readonly host: string;
@@ -18,8 +19,7 @@ interface Listener {
   readonly vitals: HostDiagnostics;
 }
 
-export function diagnoseApplications(evidence: ClusterEvidence): Finding[] {
-  const { config, hosts } = evidence;
+export function diagnoseApplications({ config, hosts }: HostsEvidence): Finding[] {
   return groupBySyncGroup(config, [...config.instances]).flatMap((members) => {
     const names = members.map(({ name }) => name);
     const directors = hosts.flatMap(({ host, read }): Listener[] => {
@@ -44,22 +44,12 @@ export function diagnoseApplications(evidence: ClusterEvidence): Finding[] {
 function compareMaster(vips: readonly Address[], master: Listener, backup: Listener): Finding[] {
   const ports = listMissingPorts(vips, backup.vitals.listening, master.vitals.listening);
   if (ports.length === 0) return [];
-  return [
-    {
-      code: 'host.port_missing_on_master',
-      step: 'answer',
-      // A program on the wildcard address may have nothing to do with the VIP.
-      severity: ports.some(({ isBoundToVip }) => isBoundToVip) ? 'problem' : 'remark',
-      host: master.host,
-      service: null,
-      what: `nothing listens on ${formatVipPorts(ports)} on ${master.host}, the MASTER`,
-      seen: `a program listens there on ${backup.host}`,
-      mend: [
-        `if clients use it, start and enable that program on ${master.host}, and track it (\`track.scripts\`)`,
-        ...suggestNonlocalBind(ports, master),
-      ],
-    },
-  ];
+  // A program on the wildcard address may have nothing to do with the VIP.
+  const severity = ports.some(({ isBoundToVip }) => isBoundToVip) ? 'failure' : 'warning';
+  const details = { director: master.host, severity, evidence: `a program listens there on ${backup.host}` } as const;
+  const message = `nothing listens on ${formatVipPorts(ports)} on ${master.host}, the MASTER`;
+  const fix = `if clients use it, start and enable that program on ${master.host}, and track it (\`track.scripts\`)`;
+  return [createFinding('host.port_missing_on_master', details, message, [fix, ...suggestNonlocalBind(ports, master)])];
 }
 
 function compareBackup(vips: readonly Address[], master: Listener, backup: Listener, hasCommand: boolean): Finding[] {
@@ -69,18 +59,9 @@ function compareBackup(vips: readonly Address[], master: Listener, backup: Liste
   if (ports.length === 0 || (hasCommand && sysctls.length === 0)) return [];
   const condition = hasCommand ? 'unless a notify command starts it' : 'if clients use that port';
   const start = `start and enable the program on ${backup.host}, ${condition}`;
-  return [
-    {
-      code: 'host.port_missing_on_backup',
-      step: 'answer',
-      severity: 'remark',
-      host: backup.host,
-      service: null,
-      what: `nothing listens on ${formatVipPorts(ports)} on ${backup.host}, so a failover may close it`,
-      seen: `a program listens there on ${master.host}, the MASTER`,
-      mend: [...sysctls, start],
-    },
-  ];
+  const details = { director: backup.host, evidence: `a program listens there on ${master.host}, the MASTER` };
+  const message = `nothing listens on ${formatVipPorts(ports)} on ${backup.host}, so a failover may close it`;
+  return [createFinding('host.port_missing_on_backup', details, message, [...sysctls, start])];
 }
 
 function suggestNonlocalBind(ports: readonly VipPort[], { vitals }: Listener): string[] {

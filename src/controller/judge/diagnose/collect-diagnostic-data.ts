@@ -6,13 +6,11 @@
 import { randomInt } from 'node:crypto';
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
-import { posix } from 'node:path';
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { hasSeveralPorts } from '../../../model/config/listeners.ts';
+import type { Finding } from '../../../model/finding.ts';
 import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
@@ -21,16 +19,12 @@ import { readDirector, toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { getSystem } from '../../system.ts';
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
-import { listPathWarnings } from '../plan/path-warnings.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
 import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
 import { fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
-
-/** The folders in which the agent stores its state. */
-const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
 
 /** @param service - the only service whose paths are verified, or null for all services */
 export async function collectEvidence(
@@ -56,11 +50,7 @@ export async function collectEvidence(
   return { config, hosts, names, answers: await probeListeners(config), verification };
 }
 
-async function verify(
-  config: Config,
-  { hostSnapshots }: ClusterSnapshot,
-  service: string | null,
-): Promise<VerificationFinding[]> {
+async function verify(config: Config, { hostSnapshots }: ClusterSnapshot, service: string | null): Promise<Finding[]> {
   const reachable = hostSnapshots.filter((snapshot) => 'facts' in snapshot);
   const views = hostSnapshots
     .filter(({ target }) => target.wanted.director !== null)
@@ -92,14 +82,13 @@ async function verify(
 
 const NO_DIRECTOR = toFinding(null, {
   code: 'path.not_tested',
-  severity: 'not-verified',
   message: 'the state and the paths of the cluster were not verified, because no director is selected',
 });
 
 async function collectHostEvidence(
   snapshot: HostSnapshot,
   plan: HostPlan,
-  { config, shared, hostSnapshots }: ClusterSnapshot,
+  { config, shared }: ClusterSnapshot,
 ): Promise<HostReading<HostEvidence>> {
   const { wanted } = snapshot.target;
   const base = { host: wanted.host, wanted, plan };
@@ -107,30 +96,24 @@ async function collectHostEvidence(
   const { facts, connection } = snapshot;
   const own = facts.network.addresses.map(({ address }) => address);
   const managedVips = wanted.director?.vips.map(({ address }) => address);
-  // The MAC address of an unmanaged realserver shows whether it is the host that answers for a VIP.
+  // The MAC addresses of the directors and of unmanaged realservers show who answers for a VIP.
   const neighbours = managedVips && [
     ...managedVips,
     ...(config.externalVips ?? []),
     ...listUnmanagedRips(config, wanted),
+    ...config.directors.flatMap(({ dips }) => dips.map(({ address }) => address)),
   ];
   const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
-  const folders = wanted.director === null ? [] : AGENT_FOLDERS;
   const [vitals, events] = await Promise.all([
-    readDiagnostics(wanted, connection, { vips, folders }),
+    readDiagnostics(wanted, connection, vips),
     facts.agent?.state
       ? fetchRecentEvents(createAgentClient(wanted.host, createDialer(connection)))
       : { value: [], unverified: [] },
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
-  // Omit the plan's path warnings, because the verification reports the same faults as problems.
-  const repeated = listPathWarnings(
-    snapshot,
-    hostSnapshots.filter(({ target }) => target.wanted.director !== null),
-  );
-  const warnings = plan.warnings.filter((warning) => !repeated.includes(warning));
   const read = { facts, vitals: vitals.value, differences, events: events.value };
   return {
-    value: { ...base, plan: { ...plan, warnings }, read },
+    value: { ...base, read },
     unverified: [...vitals.unverified, ...events.unverified],
   };
 }

@@ -3,8 +3,8 @@
  * values.
  */
 import type { Config } from '../../../model/config/config.ts';
+import type { Finding } from '../../../model/finding.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostDiagnostics } from '../../host/facts/diagnostics.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -46,5 +46,19 @@ export interface ClusterEvidence {
   readonly names: Readonly<Record<string, readonly string[] | string>>;
   readonly answers: readonly ListenerProbe[];
   /** The result of the state and path verification, and the host checks that could not run. */
-  readonly verification: readonly VerificationFinding[];
+  readonly verification: readonly Finding[];
+}
+
+/** What the rules need that also run before a director gets traffic. */
+export interface ReadHost extends Pick<HostEvidence, 'host' | 'wanted'> {
+  readonly read: { readonly facts: HostFacts; readonly vitals: HostDiagnostics } | null;
+}
+
+export interface HostsEvidence {
+  readonly config: Config;
+  readonly hosts: readonly ReadHost[];
+}
+
+export function toSubject({ host, wanted }: Omit<ReadHost, 'read'>): { director: string } | { realserver: string } {
+  return wanted.director === null ? { realserver: host } : { director: host };
 }

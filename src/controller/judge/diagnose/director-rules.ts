@@ -6,28 +6,22 @@
 import type { Address } from '../../../model/address.ts';
 import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import { formatExportCommand } from '../../../model/config/unmanaged-realservers.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findHeldVip } from '../verify/path-finding.ts';
 import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
-import type { Finding } from './finding.ts';
+import { toSubject } from './diagnostic-data.ts';
 
 export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
   return Object.entries(config.dns).flatMap(([name, wanted]) => {
     const found = names[name] ?? 'the name was not looked up';
     const missing = typeof found === 'string' ? wanted : wanted.filter((address) => !found.includes(address));
     if (missing.length === 0) return [];
-    const seen = typeof found === 'string' ? found : `on this machine it resolves to ${found.join(', ')}`;
-    return [
-      {
-        step: 'dns',
-        severity: 'problem',
-        host: null,
-        service: null,
-        seen,
-        what: `${name} does not resolve to ${missing.join(', ')}`,
-        mend: ['lvsctl export dns   # prints the records that the zone needs'],
-      },
-    ];
+    const evidence = typeof found === 'string' ? found : `on this machine it resolves to ${found.join(', ')}`;
+    const fix = 'lvsctl export dns   # prints the records that the zone needs';
+    return createFinding('path.name_unresolved', { evidence }, `${name} does not resolve to ${missing.join(', ')}`, [
+      fix,
+    ]);
   });
 }
 
@@ -46,16 +40,13 @@ export function diagnoseMissingVips(evidence: ClusterEvidence): Finding[] {
         listConfiguredVips(evidence, name)
           .filter((vip) => vips.includes(vip) && !probingVips?.includes(vip))
           .filter((vip) => findHeldVip(facts.network.addresses, vip) === undefined)
-          .map(
-            (vip): Finding => ({
-              step: 'owner',
-              severity: 'problem',
-              host,
-              service: null,
-              what: `${host} is MASTER of ${name} but does not have the VIP ${vip}`,
-              seen: 'ip address show',
-              mend: [`ssh ${host} systemctl restart lvs-vrrp`],
-            }),
+          .map((vip) =>
+            createFinding(
+              'path.vip_not_held',
+              { director: host, evidence: 'ip address show' },
+              `${host} is MASTER of ${name} but does not have the VIP ${vip}`,
+              [`ssh ${host} systemctl restart lvs-vrrp`],
+            ),
           ),
       ),
   );
@@ -75,19 +66,10 @@ export function diagnoseAddressConflicts({ config, hosts }: ClusterEvidence): Fi
       vips.flatMap((address): Finding[] => {
         const own = findHeldVip(read?.facts.network.addresses ?? [], address);
         if (own === undefined) return [];
-        return [
-          {
-            step: 'arp',
-            severity: 'problem',
-            host,
-            service: null,
-            what: `the VIP ${address} is also an address of ${host}, so two hosts claim it`,
-            seen: `${host} has ${address} on ${own.device} (MAC address ${read?.vitals.interfaces[own.device]?.mac ?? 'unknown'})`,
-            mend: [
-              `choose another VIP, or remove ${address} from ${own.device} in the network configuration of ${host}, unless SSH uses it`,
-            ],
-          },
-        ];
+        const evidence = `${host} has ${address} on ${own.device} (MAC address ${read?.vitals.interfaces[own.device]?.mac ?? 'unknown'})`;
+        const message = `the VIP ${address} is also an address of ${host}, so two hosts claim it`;
+        const fix = `choose another VIP, or remove ${address} from ${own.device} in the network configuration of ${host}, unless SSH uses it`;
+        return [createFinding('path.vip_on_realserver', { realserver: host, evidence }, message, [fix])];
       }),
     );
 }
@@ -100,28 +82,37 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
       Object.values(host.read?.vitals.interfaces ?? {}).map(({ mac }) => [mac, host] as const),
     ),
   );
-  return directors.flatMap(({ host, read }) =>
-    Object.entries(read.vitals.neighbours).flatMap(([vip, mac]): Finding[] => {
+  const dips = new Set<string>(evidence.config.directors.flatMap(({ dips }) => dips.map(({ address }) => address)));
+  return directors.flatMap(({ host, read: { vitals } }) => {
+    const answers = Object.entries(vitals.neighbours);
+    // A MAC address that also answers for a director's own address leads to that director, as a cloud's network does.
+    const harmless = new Set(answers.flatMap(([address, mac]) => (dips.has(address) && !macs.has(mac) ? mac : [])));
+    return answers.flatMap(([vip, mac]): Finding[] => {
       const owners = directors.filter((director) => holdsAddress(director, vip)).map((director) => director.host);
       const responder = macs.get(mac);
-      if (owners.length === 0 || (responder !== undefined && holdsAddress(responder, vip)) || isVirtualMac(mac))
-        return [];
-      const unmanaged = findUnmanagedRealserver(evidence, read.vitals.neighbours, mac);
-      const name = responder?.host ?? unmanaged ?? null;
+      if (owners.length === 0 || dips.has(vip) || harmless.has(mac) || isVirtualMac(mac)) return [];
+      if (responder !== undefined && holdsAddress(responder, vip)) return [];
+      const unmanaged = findUnmanagedRealserver(evidence, vitals.neighbours, mac);
       // In a cloud, the network itself may answer for an external VIP.
-      if (name === null && evidence.config.externalVips?.includes(vip as Address)) return [];
-      return [
-        {
-          step: 'arp',
-          severity: 'problem',
-          host: name,
-          service: null,
-          what: `${name ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`,
-          seen: `${host} resolved the VIP to ${mac}`,
-          mend: [unmanaged === undefined ? suggestArpFix(responder, vip, mac) : suggestOwnerScript(unmanaged)],
-        },
-      ];
-    }),
+      if (!responder && !unmanaged && evidence.config.externalVips?.includes(vip as Address)) return [];
+      return [describeArpAnswer({ host, vip, mac, owners }, responder, unmanaged)];
+    });
+  });
+}
+
+function describeArpAnswer(
+  { host, vip, mac, owners }: { host: string; vip: string; mac: string; owners: readonly string[] },
+  responder: HostEvidence | undefined,
+  unmanaged: string | undefined,
+): Finding {
+  const subject = responder ? toSubject(responder) : { realserver: unmanaged ?? null };
+  const message = `${responder?.host ?? unmanaged ?? 'a host outside the topology'} answers ARP for ${vip}, which belongs to ${owners.join(', ')}`;
+  const fix = unmanaged === undefined ? suggestArpFix(responder, vip, mac) : suggestOwnerScript(unmanaged);
+  return createFinding(
+    'path.wrong_arp_answer',
+    { ...subject, evidence: `${host} resolved the VIP to ${mac}` },
+    message,
+    [fix],
   );
 }
 
@@ -171,29 +162,24 @@ function isExternalChange({ kind, code, message }: AgentEvent): boolean {
 export function diagnoseAgents(evidence: ClusterEvidence): Finding[] {
   return listReachableDirectors(evidence).flatMap(({ host, plan, read }): Finding[] => {
     if (plan.unmanaged) return [];
-    const base = { step: 'ipvs', severity: 'problem', host, service: null } as const;
     const { agent } = read.facts;
     if (!agent?.state) {
-      const why = agent?.silence ?? 'no agent is installed';
-      const mend = [`ssh ${host} systemctl restart lvs-agent`, 'lvsctl apply   # if the agent is not installed'];
+      const message = `the agent on ${host} is not responding, so this director runs no health checks`;
+      const fixes = [`ssh ${host} systemctl restart lvs-agent`, 'lvsctl apply   # if the agent is not installed'];
       return [
-        {
-          ...base,
-          what: `the agent on ${host} is not responding, so this director runs no health checks`,
-          seen: why,
-          mend,
-        },
+        createFinding(
+          'host.agent_silent',
+          { director: host, evidence: agent?.silence ?? 'no agent is installed' },
+          message,
+          fixes,
+        ),
       ];
     }
-    const externalChange = read.events.findLast(isExternalChange);
-    if (externalChange === undefined) return [];
-    return [
-      {
-        ...base,
-        what: `another program changed the IPVS table on ${host}; lvs-agent has restored it`,
-        seen: `${new Date(externalChange.at).toISOString().slice(11, 19)} UTC: ${externalChange.message}`,
-        mend: ['disable the program that changes IPVS on this host, such as a script, a cron job or ldirectord'],
-      },
-    ];
+    const change = read.events.findLast(isExternalChange);
+    if (change === undefined) return [];
+    const evidence = `${new Date(change.at).toISOString().slice(11, 19)} UTC: ${change.message}`;
+    const message = `another program changed the IPVS table on ${host}; lvs-agent has restored it`;
+    const fix = 'disable the program that changes IPVS on this host, such as a script, a cron job or ldirectord';
+    return [createFinding('host.table_changed', { director: host, evidence }, message, [fix])];
   });
 }

@@ -1,9 +1,12 @@
 /** Reads what only `lvsctl doctor` needs from one host. A failed read becomes a "not verified" finding. */
 
+import { posix } from 'node:path';
+import type { Address } from '../../../model/address.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
-import { type DiagnosticsQuery, diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
+import { diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
 import type { AgentClient } from '../../reach/agent-client/client.ts';
 import { getSystem } from '../../system.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
@@ -16,43 +19,43 @@ const RECENT_MS = 600_000;
 export interface HostReading<Value> {
   /** Empty or incomplete if `unverified` has an entry. */
   readonly value: Value;
-  readonly unverified: readonly VerificationFinding[];
+  readonly unverified: readonly Finding[];
 }
 
+/** The folders in which the agent stores its state. */
+const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
+
+/** @param vips - the addresses whose MAC addresses are looked up */
 export async function readDiagnostics(
   { host, director }: Pick<DesiredHost, 'host' | 'director'>,
   connection: Pick<Connection, 'runScript'>,
-  query: DiagnosticsQuery,
+  vips: readonly Address[] = [],
 ): Promise<HostReading<HostDiagnostics>> {
   const subject = director === null ? { realserver: host } : { director: host };
-  const fail = (cause: string): HostReading<HostDiagnostics> => ({
-    value: diagnosticsFact.parse(''),
-    unverified: [
-      toUnverified(
-        subject,
-        'host.diagnostics_not_read',
-        `cannot check the disks, conntrack table, interfaces and ARP answers on ${host}: ${cause}`,
-        `check the load on ${host} and that df, ss and ip answer there, then run lvsctl doctor again`,
-      ),
-    ],
-  });
   try {
-    const step = { name: diagnosticsFact.name, text: diagnosticsFact.script(query) };
+    const step = {
+      name: diagnosticsFact.name,
+      text: diagnosticsFact.script({ vips, folders: director === null ? [] : AGENT_FOLDERS }),
+    };
     const [result] = (await connection.runScript([step], { timeoutMs: TIMEOUT_MS, cutsOutput: true })).steps;
-    if (result?.exitCode !== 0) return fail(`a command failed: ${result?.stderr.trim().slice(0, 200) || 'no message'}`);
-    if (result.truncated) return fail('the output is too long');
+    if (result?.exitCode !== 0)
+      throw new Error(`a command failed: ${result?.stderr.trim().slice(0, 200) || 'no message'}`);
+    if (result.truncated) throw new Error('the output is too long');
     const value = diagnosticsFact.parse(result.stdout);
-    const unverified = value.unmeasuredFolders.map((folder) =>
-      toUnverified(
-        subject,
-        'host.disk_not_read',
-        `cannot check the free space of ${folder} on ${host}: df gave no result`,
+    const unverified = value.unmeasuredFolders.map((folder) => {
+      const message = `cannot check the free space of ${folder} on ${host}: df gave no result`;
+      return createFinding('host.disk_not_read', subject, message, [
         `to see the error, run on ${host}: df -Pk ${folder}`,
-      ),
-    );
+      ]);
+    });
     return { value, unverified };
   } catch (error) {
-    return fail(describeError(error));
+    const message = `cannot check the disks, conntrack table, interfaces and ARP answers on ${host}: ${describeError(error)}`;
+    const fix = `check the load on ${host} and that df, ss and ip answer there, then run lvsctl doctor again`;
+    return {
+      value: diagnosticsFact.parse(''),
+      unverified: [createFinding('host.diagnostics_not_read', subject, message, [fix])],
+    };
   }
 }
 
@@ -77,15 +80,5 @@ export async function fetchRecentEvents(
   if (cause === null) return { value, unverified: [] };
   const message = `cannot check whether another program changed the IPVS table on ${client.director}: ${cause}`;
   const hint = `on ${client.director}: journalctl -u lvs-agent -n 50`;
-  return { value, unverified: [toUnverified({ director: client.director }, 'host.events_not_read', message, hint)] };
-}
-
-function toUnverified(
-  subject: { readonly director: string } | { readonly realserver: string },
-  code: string,
-  message: string,
-  hint: string,
-): VerificationFinding {
-  const noSubject = { director: null, instance: null, service: null, realserver: null };
-  return { code, severity: 'not-verified', ...noSubject, ...subject, message, hints: [hint] };
+  return { value, unverified: [createFinding('host.events_not_read', { director: client.director }, message, [hint])] };
 }

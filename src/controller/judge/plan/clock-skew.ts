@@ -4,7 +4,9 @@
  * cluster with two or more directors. Skew is reported once it exceeds half of the allowed difference for
  * advertisements, where a rejection causes two MASTERs, and the whole difference for peer sync. Does no I/O.
  */
+
 import { MAX_PEER_CLOCK_SKEW_MS } from '../../../model/config/peer-sync-settings.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { CLOCK_RESOLUTION_MS } from '../../host/facts/clock.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 
@@ -26,9 +28,9 @@ interface ClockSample {
  * Returns one message for each director whose clock differs too much from the clock of another director. Each director
  * is compared with the directors that precede it in the topology.
  */
-export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): ReadonlyMap<string, string> {
+export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): ReadonlyMap<string, Finding> {
   const samples = snapshots.flatMap(toClockSample);
-  const problems = new Map<string, string>();
+  const problems = new Map<string, Finding>();
   for (const [index, sample] of samples.entries()) {
     for (const other of samples.slice(0, index)) {
       const shared = [...sample.windows].filter(([name]) => other.windows.has(name));
@@ -39,7 +41,11 @@ export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): Reado
       const direction = sample.minOffsetMs > other.maxOffsetMs ? 'ahead of' : 'behind';
       problems.set(
         sample.host,
-        `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and ${messages} are rejected if the clocks differ by more than ${windowMs / 1000} s; synchronise both clocks (timedatectl set-ntp true; with chrony, also chronyc makestep) and apply again.`,
+        hostFinding(
+          'host.clock_skew',
+          `its clock is at least ${Math.round(skewMs / 100) / 10} s ${direction} that of ${other.host}, and ${messages} are rejected if the clocks differ by more than ${windowMs / 1000} s`,
+          `synchronise both clocks (timedatectl set-ntp true; with chrony, also chronyc makestep) and apply again.`,
+        ),
       );
     }
   }

@@ -6,6 +6,7 @@
 
 import { findVrrpIncompatibilities, type VrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import { sharesRouterId } from '../../../model/config/vrrp-router-ids.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { RunningInstance } from '../../../model/status/running-instances.ts';
 import type { DesiredInstance } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -101,7 +102,7 @@ export function listPinChanges(
   });
 }
 
-export function listPinProblems(pins: readonly Pin[]): string[] {
+export function listPinProblems(pins: readonly Pin[]): Finding[] {
   return pins.flatMap(({ instance, why, leftOut, unmanaged }) => {
     const what = why.join(', ');
     const names = unmanaged.join(' and ');
@@ -109,12 +110,20 @@ export function listPinProblems(pins: readonly Pin[]): string[] {
       ...(leftOut.length === 0
         ? []
         : [
-            `the change to VRRP ${instance} (${what}) must be applied to all its current directors together, but this run leaves out ${leftOut.join(', ')}; do not exclude any director with --limit.`,
+            hostFinding(
+              'host.unsafe_change',
+              `the change to VRRP ${instance} (${what}) must be applied to all its current directors together, but this run leaves out ${leftOut.join(', ')}`,
+              `do not exclude any director with --limit.`,
+            ),
           ]),
       ...(unmanaged.length === 0
         ? []
         : [
-            `the change to VRRP ${instance} (${what}) is incompatible with keepalived on ${names}, and would cause two MASTERs; run lvsctl migrate ${unmanaged[0]} with the previous topology first.`,
+            hostFinding(
+              'host.unsafe_change',
+              `the change to VRRP ${instance} (${what}) is incompatible with keepalived on ${names}, and would cause two MASTERs`,
+              `run lvsctl migrate ${unmanaged[0]} with the previous topology first.`,
+            ),
           ]),
     ];
   });

@@ -2,7 +2,9 @@
  * Warns in the plan about host settings with which clients fail although every check passes. After the apply, the path
  * verification finds the same faults. Does no I/O.
  */
+
 import { type Address, getFamily } from '../../../model/address.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
 import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
@@ -11,13 +13,12 @@ import type { HostSnapshot } from '../../reach/read-hosts.ts';
 
 type ReadHost = Extract<HostSnapshot, { readonly facts: unknown }>;
 
-/** The caller adds the host name to each warning. */
-export function listPathWarnings(host: ReadHost, directors: readonly HostSnapshot[]): string[] {
+export function listPathWarnings(host: ReadHost, directors: readonly HostSnapshot[]): Finding[] {
   // The notes are about the whole cluster, so only one director shows them.
   const showsNotes = directors.find((director) => 'facts' in director) === host;
   const notes = showsNotes ? (host.target.wanted.director?.notes ?? []) : [];
   return [
-    ...notes,
+    ...notes.map((note) => hostFinding('host.layout_limit', note)),
     ...listCaptureWarnings(host),
     ...listPassiveFtpWarnings(host),
     ...listPortReuseWarnings(host),
@@ -26,7 +27,7 @@ export function listPathWarnings(host: ReadHost, directors: readonly HostSnapsho
 }
 
 /** Warns about NAT rules that redirect requests for a VIP. A rule that matches several VIPs is reported once. */
-function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] {
+function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): Finding[] {
   const captures = (wanted.director?.endpoints ?? []).flatMap((endpoint) => {
     const device = wanted.director?.vips.find(({ address }) => address === endpoint.address)?.interface;
     const request = { ...endpoint, device };
@@ -34,16 +35,26 @@ function listCaptureWarnings({ target: { wanted }, facts }: ReadHost): string[] 
     return capture === undefined ? [] : [{ capture, request }];
   });
   return [...Map.groupBy(captures, ({ capture }) => capture.rule).values()].flatMap(([first, ...others]) => {
-    const more = others.length === 0 ? '' : ` It also matches ${others.length} more of the listeners.`;
-    return first === undefined ? [] : [`${describeCapture(first.capture, first.request)}.${more} ${CAPTURE_FIX}`];
+    const more = others.length === 0 ? '' : `. It also matches ${others.length} more of the listeners`;
+    return first === undefined
+      ? []
+      : [
+          hostFinding('host.traffic_captured', `${describeCapture(first.capture, first.request)}${more}`, CAPTURE_FIX, {
+            severity: 'warning',
+          }),
+        ];
   });
 }
 
 /** Before Linux 5.9, IPVS drops the SYN of every tracked connection that it reschedules (commit f0a5e4d7a594). */
-function listPortReuseWarnings({ target: { wanted }, facts: { system } }: ReadHost): string[] {
+function listPortReuseWarnings({ target: { wanted }, facts: { system } }: ReadHost): Finding[] {
   if (wanted.sysctls['net.ipv4.vs.conntrack'] !== '1' || !isKernelBefore(system, [5, 9])) return [];
   return [
-    `on Linux ${system.kernel}, clients of every NAT service may wait 1 s when they reuse a source port, because net.ipv4.vs.conntrack=1 applies to all services. Linux 5.9 fixes this, and some distributions have added the fix to older kernels.`,
+    hostFinding(
+      'host.layout_limit',
+      `on Linux ${system.kernel}, clients of every NAT service may wait 1 s when they reuse a source port, because net.ipv4.vs.conntrack=1 applies to all services`,
+      `Linux 5.9 fixes this, and some distributions have added the fix to older kernels.`,
+    ),
   ];
 }
 
@@ -54,7 +65,7 @@ const PASSIVE_PORT_SAMPLE = 49_152;
  * Warns if a director's firewall may block passive FTP. lvsctl knows the passive ports only if a range in `listen` names
  * them. The verification does not find this fault, because it opens no data connection.
  */
-function listPassiveFtpWarnings({ target, facts }: ReadHost): string[] {
+function listPassiveFtpWarnings({ target, facts }: ReadHost): Finding[] {
   const { endpoints = [], ftpHelper } = target.wanted.director ?? {};
   const tcp = endpoints.filter(({ protocol }) => protocol === 'tcp');
   const vips = tcp.filter(({ port }) => ftpHelper?.ports.includes(port)).map(({ address }) => address);
@@ -71,18 +82,25 @@ function listPassiveFtpWarnings({ target, facts }: ReadHost): string[] {
       const assessments = facts.firewall.filters.flatMap((filter) => assessFilter(filter, [traffic], facts));
       return assessments.some(({ verdict }) => verdict !== 'open');
     })
-    .map(
-      (vip) =>
-        `the firewall may block passive FTP data connections to ${vip}. Add the FTP server's passive port range to \`listen\`, so that lvsctl can check it.`,
+    .map((vip) =>
+      hostFinding(
+        'host.layout_limit',
+        `the firewall may block passive FTP data connections to ${vip}`,
+        `Add the FTP server's passive port range to \`listen\`, so that lvsctl can check it.`,
+      ),
     );
 }
 
-function listAnswerRouteWarnings({ facts }: ReadHost, directors: readonly HostSnapshot[]): string[] {
+function listAnswerRouteWarnings({ facts }: ReadHost, directors: readonly HostSnapshot[]): Finding[] {
   return facts.answerRoutes.flatMap(({ vip, via, device }) => {
     const gateway = via === null ? undefined : directors.find((director) => canHaveAddress(director, via));
     if (gateway === undefined || forwardsOwnVip(gateway, vip)) return [];
     return [
-      `the route via ${via} on ${device} sends the answers from ${vip} to the director ${gateway.target.wanted.host}, which drops them, so clients on other networks get no answer. Make a router that is not a director the default gateway.`,
+      hostFinding(
+        'host.layout_limit',
+        `the route via ${via} on ${device} sends the answers from ${vip} to the director ${gateway.target.wanted.host}, which drops them, so clients on other networks get no answer`,
+        `Make a router that is not a director the default gateway.`,
+      ),
     ];
   });
 }

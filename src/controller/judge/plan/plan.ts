@@ -3,6 +3,7 @@
  * before it changes any host. Does no I/O.
  */
 
+import { type Finding, grade, hostFinding } from '../../../model/finding.ts';
 import { getConfirmedConfig } from '../../../model/status/trial.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
@@ -41,9 +42,10 @@ export interface HostPlan {
   readonly files: readonly FileChange[];
   /** For each kind of setting (such as sysctls or VIPs) that is not changed on this host, the reason why not. */
   readonly reasons: HostChanges['reasons'];
-  /** Problems that block the apply on all hosts. */
+  readonly findings: readonly Finding[];
+  /** The messages of the findings that block the apply on all hosts. */
   readonly problems: readonly string[];
-  /** Warnings for the operator. They do not block the apply. */
+  /** The messages of the other findings. */
   readonly warnings: readonly string[];
   /** Whether this director still runs keepalived. lvsctl does not change it until it is migrated. */
   readonly unmanaged: boolean;
@@ -85,7 +87,9 @@ export function planHosts(snapshots: readonly HostSnapshot[], shared: ClusterCon
   // Every director lists the same removed hosts that could not be cleaned up, so only one director reports them.
   const reporter = plans.find(({ role, failure }) => role === 'director' && failure === null);
   const leftOver = listLeftOverWarnings(shared.removed);
-  return plans.map((plan) => (plan === reporter ? { ...plan, warnings: [...plan.warnings, ...leftOver] } : plan));
+  return plans.map((plan) =>
+    plan === reporter ? { ...plan, ...gradeFindings([...plan.findings, ...leftOver]) } : plan,
+  );
 }
 
 function planUnreadableHost(
@@ -98,7 +102,11 @@ function planUnreadableHost(
     services.length === 0
       ? []
       : [
-          `this host cannot be read, but the directors would start sending it traffic for ${services.join(', ')}, so nothing is applied; make it reachable, or set its weight to 0 for now.`,
+          hostFinding(
+            'host.unreadable',
+            `this host cannot be read, but the directors would start sending it traffic for ${services.join(', ')}, so nothing is applied`,
+            `make it reachable, or set its weight to 0 for now.`,
+          ),
         ];
   return {
     host: wanted.host,
@@ -107,11 +115,17 @@ function planUnreadableHost(
     steps: [],
     files: [],
     reasons: {},
-    problems,
-    warnings: [],
+    ...gradeFindings(problems),
     unmanaged: false,
     failure,
   };
+}
+
+function gradeFindings(all: readonly Finding[]): Pick<HostPlan, 'findings' | 'problems' | 'warnings'> {
+  const findings = [...new Map(all.map((own) => [own.message, own])).values()];
+  const list = (effect: string): string[] =>
+    findings.flatMap((own) => (grade(own, 'plan') === effect ? own.message : []));
+  return { findings, problems: list('stop'), warnings: list('warn') };
 }
 
 function getHostRole({ director }: DesiredHost): HostPlan['role'] {
@@ -121,7 +135,7 @@ function getHostRole({ director }: DesiredHost): HostPlan['role'] {
 function planHost(
   snapshot: Extract<HostSnapshot, { facts: unknown }>,
   shared: ClusterContext,
-  clocks: ReadonlyMap<string, string>,
+  clocks: ReadonlyMap<string, Finding>,
   directors: readonly HostSnapshot[],
 ): HostPlan {
   const { wanted } = snapshot.target;
@@ -157,8 +171,7 @@ function planHost(
     steps,
     files: listFileChanges(wanted, snapshot.facts, context),
     reasons,
-    problems,
-    warnings: [...warnings, ...listPathWarnings(snapshot, directors)],
+    ...gradeFindings([...problems, ...warnings, ...listPathWarnings(snapshot, directors)]),
     unmanaged,
     isNew: !Object.values(snapshot.facts.files).some(({ managed }) => managed !== null),
     failure: null,
@@ -182,10 +195,10 @@ export function buildHostContext({ system }: HostFacts, shared: ClusterContext):
   };
 }
 
-function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releases }: ClusterContext): string[] {
+function findReleaseProblem(wanted: DesiredHost, { system }: HostFacts, { releases }: ClusterContext): Finding[] {
   if (wanted.director === null || system.architecture === null) return [];
   const release = releases[system.architecture];
-  return 'problem' in release ? [release.problem] : [];
+  return 'problem' in release ? [hostFinding('host.unsupported', release.problem)] : [];
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Plans the clean-up of the hosts that have left the topology, and formats the warnings about them. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
+import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { ClusterIdentity } from '../../host/desired/desired-host.ts';
 import { buildEmptyDesiredHost } from '../../host/operations/agent-removal.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
@@ -71,16 +73,20 @@ export function listCleanUpChanges(removed: RemovedHosts | undefined): Change[] 
     }));
 }
 
-export function listLeftOverWarnings(removed: RemovedHosts | undefined): string[] {
+export function listLeftOverWarnings(removed: RemovedHosts | undefined): Finding[] {
   return (removed?.hosts ?? []).filter(({ isLeftOver }) => isLeftOver).map((host) => describeLeftOver(host, null));
 }
 
 /** @param cause - why this run could not clean up the host, or null if an earlier run tried */
-export function describeLeftOver({ name, role, command }: RemovedHost, cause: string | null): string {
-  const fact = `${role} ${name} is no longer in the topology, but is left over${cause === null ? '' : ` (${cause.replace(/\.$/, '')})`}.`;
+export function describeLeftOver({ name, role, command }: RemovedHost, cause: string | null): Finding {
+  const fact = `${role} ${name} is no longer in the topology, but is left over${cause === null ? '' : ` (${cause.replace(/\.$/, '')})`}`;
   const fix =
     role === 'director'
       ? `${name} must be wiped before it comes back, or its agent can claim the VIPs. Reinstall it, or start it without its link to the VIP network and run: ${command}`
       : `It may still have the VIPs, tunnels and routes of the cluster. To clean it up, run: ${command}`;
-  return `${fact} ${fix}\n  If ${name} no longer exists, add --partial to that command to end this warning.`;
+  return hostFinding(
+    'host.left_over',
+    fact,
+    `${fix}\n  If ${name} no longer exists, add --partial to that command to end this warning.`,
+  );
 }

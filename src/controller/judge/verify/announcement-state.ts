@@ -2,20 +2,19 @@
 import { BFD_PORT_RANGE, LEASE_INTERFACE, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AnnouncementConfig } from '../../../model/config/schema/bgp.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { getAnnouncedTraffic } from '../../../model/status/announced-traffic.ts';
 import { collectAnnouncedVips, findAnnouncement, isRouted } from '../../../model/status/announcements.ts';
 import type { SessionState } from '../../../model/status/bgp-state.ts';
 import { type DirectorView, isRead, listReadStates } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { createStateFinding } from './state-finding.ts';
 
 /** With fewer new connections per second, chance alone can leave a director without any. */
 const BUSY_CONNECTIONS = 10;
 /** The kernel's estimate of a rate starts at 0. */
 const WARM_UP_MS = 15_000;
 
-export function verifyAnnouncements(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyAnnouncements(config: Config, views: readonly DirectorView[]): Finding[] {
   const { bgp } = config;
   if (bgp === undefined || views.length === 0) return [];
   const isManaged = bgp.daemon === 'bird';
@@ -35,7 +34,7 @@ export function verifyAnnouncements(config: Config, views: readonly DirectorView
       .flatMap(
         ({ director, state }) => state.bgp?.sessions?.flatMap((one) => verifySession(config, director, one)) ?? [],
       ),
-    ...(isManaged ? [] : [createStateFinding('state.routes_unknown', {}, external)]),
+    ...(isManaged ? [] : [createFinding('state.routes_unknown', {}, external)]),
   ];
 }
 
@@ -47,48 +46,48 @@ function verifyDirectorCount(
   announcement: AnnouncementConfig,
   states: readonly AgentState[],
   isManaged: boolean,
-): VerificationFinding[] {
+): Finding[] {
   const { name, vips, directors, minDirectors } = announcement;
   const missing = states.map((state) => new Set(listUnannouncedVips(announcement, state, isManaged)));
   const lost = vips.find((vip) => missing.every((own) => own.has(vip)));
   if (states.length === 0) {
     const message = `no director of announcement ${name} responds; one whose agent has stopped can still have a last-resort route`;
-    return [createStateFinding('state.announcer_unknown', {}, message)];
+    return [createFinding('state.announcer_unknown', {}, message)];
   }
   if (lost !== undefined) {
     const subject = states.length < directors.length ? 'no responding director' : 'no director';
     return [
-      createStateFinding('state.not_announced', {}, `${subject} announces ${lost} (announcement ${name}) to a router`),
+      createFinding('state.not_announced', {}, `${subject} announces ${lost} (announcement ${name}) to a router`),
     ];
   }
   const count = missing.filter((own) => own.size === 0).length;
   if (count >= minDirectors) return [];
   const message = `announcement ${name} needs ${minDirectors} directors (min_directors), but has ${count}`;
-  return [createStateFinding('state.few_announcers', {}, message)];
+  return [createFinding('state.few_announcers', {}, message)];
 }
 
-function verifyDirector(config: Config, announcement: AnnouncementConfig, state: AgentState): VerificationFinding[] {
+function verifyDirector(config: Config, announcement: AnnouncementConfig, state: AgentState): Finding[] {
   const [{ name }, { director, bgp }] = [announcement, state];
   const own = findAnnouncement(state, name);
   if (own === undefined || announcement.vips.some((vip) => !own.vips.includes(vip))) {
     const message = `${director} does not have the VIPs of announcement ${name} yet`;
-    return [createStateFinding('state.not_applied', { director }, message, ['run lvsctl apply'])];
+    return [createFinding('state.not_applied', { director }, message, ['run lvsctl apply'])];
   }
   if (own.state === 'withdrawn') {
     const message = `${director} has withdrawn ${name}: ${own.reason}`;
-    if (bgp?.withdrawal === undefined) return [createStateFinding('state.withdrawn', { director }, message)];
+    if (bgp?.withdrawal === undefined) return [createFinding('state.withdrawn', { director }, message)];
     const hint = `to return it to service, run lvsctl announce ${director}`;
-    return [createStateFinding('state.withdrawn_on_request', { director }, message, [hint])];
+    return [createFinding('state.withdrawn_on_request', { director }, message, [hint])];
   }
   if (own.state !== 'announced') {
     const code = own.state === 'waiting' ? 'state.announcement_pending' : 'state.route_not_exported';
-    return [createStateFinding(code, { director }, `${director} does not announce ${name}: ${own.reason}`)];
+    return [createFinding(code, { director }, `${director} does not announce ${name}: ${own.reason}`)];
   }
   const [vip] = listUnannouncedVips(announcement, state, config.bgp?.daemon === 'bird');
   if (vip === undefined) return [];
   const [cause, ...hints] = explainMissingRoute(config, state, vip);
   const message = `${director} exports ${vip} to no router: ${cause}`;
-  return [createStateFinding('state.route_not_exported', { director }, message, hints)];
+  return [createFinding('state.route_not_exported', { director }, message, hints)];
 }
 
 function explainMissingRoute(
@@ -105,7 +104,7 @@ function explainMissingRoute(
 }
 
 /** Only the traffic shows whether the router uses a route. */
-function compareShares({ name, standby }: AnnouncementConfig, states: readonly AgentState[]): VerificationFinding[] {
+function compareShares({ name, standby }: AnnouncementConfig, states: readonly AgentState[]): Finding[] {
   const busy = states.find((state) => {
     const { connections } = getAnnouncedTraffic(state, name);
     return findAnnouncement(state, name)?.state === 'announced' && connections >= BUSY_CONNECTIONS;
@@ -117,32 +116,32 @@ function compareShares({ name, standby }: AnnouncementConfig, states: readonly A
     if (at - own.since < WARM_UP_MS || getAnnouncedTraffic(state, name).packets > 0) return [];
     const message = `${director} announces ${name}, but gets none of the traffic that reaches ${busy.director}`;
     const hint = `check that the router accepts the route of ${director}, uses multipath, and includes the ports in its hash`;
-    return [createStateFinding('state.no_share', { director }, message, [hint])];
+    return [createFinding('state.no_share', { director }, message, [hint])];
   });
 }
 
 /** Directors with different configurations have their own alarm. */
-function compareTables({ name }: AnnouncementConfig, states: readonly AgentState[]): VerificationFinding[] {
+function compareTables({ name }: AnnouncementConfig, states: readonly AgentState[]): Finding[] {
   const having = states.filter((state) => findAnnouncement(state, name) !== undefined);
   const byDigest = Map.groupBy(having, (state) => findAnnouncement(state, name)?.tableDigest);
   if (byDigest.size < 2 || new Set(having.map(({ config }) => config.hash)).size > 1) return [];
   const groups = [...byDigest].map(([digest, own]) => `${digest} on ${own.map(({ director }) => director).join(', ')}`);
   const message = `the mh tables of announcement ${name} differ (${groups.join('; ')}), so a connection that moves before it is synced can be reset`;
   const hint = 'compare the realservers in lvsctl status; a realserver that is being removed counts until it is gone';
-  return [createStateFinding('state.tables_differ', {}, message, [hint])];
+  return [createFinding('state.tables_differ', {}, message, [hint])];
 }
 
-function verifySession(config: Config, director: string, session: SessionState): VerificationFinding[] {
+function verifySession(config: Config, director: string, session: SessionState): Finding[] {
   const { peer, address, isEstablished, bfd } = session;
   if (!isEstablished) {
     const message = `${director}: ${describeDownSession(session)}`;
-    return [createStateFinding('state.session_down', { director }, message, [suggestFix(config, director, session)])];
+    return [createFinding('state.session_down', { director }, message, [suggestFix(config, director, session)])];
   }
   if (bfd !== 'down') return [];
   const message = `${director}: BFD with ${peer} (${address}) is down, so the router notices a crash only after the hold time`;
   const hint = `check that UDP port 3784 is open in both directions between ${director} and ${address}, and that the router uses BFD for this neighbour; or set bgp.peers.${peer}.bfd to false`;
   const portHint = `some routers drop BFD packets from source ports below ${BFD_PORT_RANGE.first}; lvsctl plan shows whether BIRD uses such a port`;
-  return [createStateFinding('state.bfd_down', { director }, message, [hint, portHint])];
+  return [createFinding('state.bfd_down', { director }, message, [hint, portHint])];
 }
 
 /** In the state Connect, the error that BIRD shows is that of an earlier attempt, and can have another cause. */

@@ -3,6 +3,7 @@
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
@@ -12,10 +13,8 @@ import {
   findExternalVipInterface,
   listHeldExternalVips,
 } from '../../../model/status/external-vips.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { createStateFinding } from './state-finding.ts';
 
-export function verifyExternalVips(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyExternalVips(config: Config, views: readonly DirectorView[]): Finding[] {
   const { externalVips = [] } = config;
   if (externalVips.length === 0 || views.length === 0) return [];
   const states = config.directors.map(({ name }) => findReadState(views, name));
@@ -49,7 +48,7 @@ function listGateways({ realservers }: Config, service: ServiceConfig): Address[
   return [...new Set(used.flatMap(({ gateway }) => gateway?.via ?? []))];
 }
 
-function verifyHolders(service: string, vip: Address, states: readonly (AgentState | null)[]): VerificationFinding[] {
+function verifyHolders(service: string, vip: Address, states: readonly (AgentState | null)[]): Finding[] {
   const holders = findExternalVipHolders(states, vip);
   // Several directors may have a routed address on lo. On a network interface, each of them answers ARP for it.
   const answering = holders.filter((holder) => holder.interface !== 'lo');
@@ -57,16 +56,16 @@ function verifyHolders(service: string, vip: Address, states: readonly (AgentSta
     const places = answering.map((holder) => `${holder.interface} of ${holder.director}`).join(' and ');
     const message = `the external VIP ${vip} is on ${places}, so more than one director can answer for it`;
     const hint = `unless the network selects one director, remove ${vip} from all directors but one`;
-    return [createStateFinding('state.external_vip_duplicated', { service }, message, [hint])];
+    return [createFinding('state.external_vip_duplicated', { service }, message, [hint])];
   }
   if (holders.length > 0) return [];
   if (states.some((state) => findExternalVipInterface(state, vip) === undefined)) {
     const message = `the holder of the external VIP ${vip} is unknown: no director reports that it has the address, but not all directors gave an answer`;
-    return [createStateFinding('state.external_vip_unknown', { service }, message)];
+    return [createFinding('state.external_vip_unknown', { service }, message)];
   }
   const message = `no director has the external VIP ${vip}, so service ${service} does not work`;
   const hint = `lvsctl does not add external VIPs; make the program that manages ${vip} bring it to a director`;
-  return [createStateFinding('state.external_vip_missing', { service }, message, [hint])];
+  return [createFinding('state.external_vip_missing', { service }, message, [hint])];
 }
 
 /** NAT replies must pass the director that translated the request. */
@@ -75,7 +74,7 @@ function verifyGateway(
   service: string,
   { vip, gateway }: { readonly vip: Address; readonly gateway: Address },
   state: AgentState | null,
-): VerificationFinding[] {
+): Finding[] {
   if (state?.externalVips === undefined) return [];
   const { director } = state;
   const dips = config.directors.find(({ name }) => name === director)?.dips.map(({ address }) => address) ?? [];
@@ -83,5 +82,5 @@ function verifyGateway(
   if (!own.includes(vip) || own.includes(gateway)) return [];
   const message = `${director} has the VIP ${vip} of service ${service} but not the gateway ${gateway}, so the NAT replies do not pass it`;
   const hint = `move ${vip} and ${gateway} to the same director`;
-  return [createStateFinding('state.external_gateway_elsewhere', { service }, message, [hint])];
+  return [createFinding('state.external_gateway_elsewhere', { service }, message, [hint])];
 }

@@ -145,7 +145,6 @@ async function judgeMissingRoute(
 export function describeNoOffSegmentRoute(client: Address): PathProblem {
   return {
     code: 'path.no_off_segment_route',
-    severity: 'not-verified',
     message: `the path of IPv${getFamily(client)} clients on other networks was not verified, because hosts of the cluster have no default route`,
   };
 }

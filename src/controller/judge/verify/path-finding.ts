@@ -1,38 +1,18 @@
-/** The codes of the path verification, and what its rules have in common. */
+/** What the rules of the path verification have in common. */
+
 import { type Address, getHostPrefix, isInNetwork } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { indexServices } from '../../../model/config/find-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
+import type { FindingCode } from '../../../model/finding-table.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
 import type { HostAddress } from '../../host/facts/network.ts';
 import type { HostReader } from './path-host-reader.ts';
 import { listServiceChecks } from './service-lookup.ts';
-
-export type PathCode =
-  | 'path.not_tested'
-  | 'path.sampled'
-  | 'path.probe_unsupported'
-  | 'path.probe_skipped'
-  | 'path.probe_failed'
-  | 'path.realserver_unhealthy'
-  | 'path.vip_missing'
-  | 'path.external_vip_unanswered'
-  | 'path.unmanaged'
-  | 'path.unmanaged_no_answer'
-  | 'path.not_listening'
-  | 'path.routes_not_verified'
-  | 'path.no_off_segment_route'
-  | 'path.request_dropped'
-  | 'path.answer_dropped'
-  | 'path.answer_bypasses_director'
-  | 'path.mark_not_verified'
-  | 'path.traffic_captured'
-  | 'path.handshakes_stalled'
-  | 'path.handshakes_failed';
 
 const REALSERVER_VIP_DEVICES: readonly string[] = ['lo', 'tunl0', 'lvs-gre'] satisfies RealserverVip['device'][];
 
@@ -53,31 +33,24 @@ export interface PathContext {
 }
 
 /** A finding before it is assigned to a director. */
-export interface PathProblem {
-  readonly code: PathCode;
-  readonly severity: VerificationFinding['severity'];
+export interface PathProblem extends Partial<Pick<Finding, 'severity' | 'unread'>> {
+  readonly code: FindingCode;
   readonly service?: string;
   readonly realserver?: string;
   readonly message: string;
   readonly hints?: readonly string[];
-  readonly unread?: true;
   /** Set on a warning that would be a failure if the service had clients on other networks. */
   readonly failsOffSegmentClients?: boolean;
 }
 
-export function toFinding(director: string | null, problem: PathProblem): VerificationFinding {
-  const { code, severity, service = null, realserver = null, message, hints = [], unread } = problem;
-  return {
+export function toFinding(director: string | null, problem: PathProblem): Finding {
+  const { code, severity, service = null, realserver = null, message, hints, unread } = problem;
+  return createFinding(
     code,
-    severity,
-    director,
-    instance: null,
-    service,
-    realserver,
+    { director, service, realserver, ...(severity && { severity }), ...(unread && { unread }) },
     message,
-    hints: [...hints],
-    ...(unread && { unread }),
-  };
+    hints,
+  );
 }
 
 /** Rates a fault of a realserver. No client notices the fault while the realserver is drained, is down or lacks the role. */

@@ -11,6 +11,7 @@ import { routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
 import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
 import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
+import { explainUnmanagedFailure } from './path-unmanaged.ts';
 import { listServiceChecks } from './service-lookup.ts';
 
 /** `unread` is set if the director did not answer the request for the probe. */
@@ -64,14 +65,11 @@ export function listUnsentProbes(services: readonly ServiceConfig[]): PathProbeR
 function describeSkipped(director: string, outcome: ProbeOutcome): PathProblem[] {
   if ('reason' in outcome) {
     const message = `no probe was sent through ${director}: ${outcome.reason}`;
-    return [
-      { code: 'path.probe_unsupported', severity: 'not-verified', message, ...(outcome.unread && { unread: true }) },
-    ];
+    return [{ code: 'path.probe_unsupported', message, ...(outcome.unread && { unread: true }) }];
   }
   const skipped = outcome.filter((result) => result.outcome === 'skipped');
   return [...Map.groupBy(skipped, ({ service }) => service)].map(([service, results]) => ({
     code: 'path.probe_skipped',
-    severity: 'not-verified',
     service,
     message: `service ${service} was not probed through ${director} to ${formatNames(results.map(({ realserver }) => realserver))}: ${results[0]?.detail}`,
     ...(results.some(({ unread }) => unread) && { unread: true }),
@@ -114,7 +112,9 @@ async function judgeProbe(
   const hints = fault?.hints ?? [
     `check the firewall of ${destination.name}, and how its application answers on the VIP`,
   ];
-  return [{ ...subject, code: 'path.probe_failed', severity, message, hints }];
+  return [
+    explainUnmanagedFailure(context, result, all, { ...subject, code: 'path.probe_failed', severity, message, hints }),
+  ];
 }
 
 /**

@@ -1,17 +1,18 @@
 /** Asks a realserver whether it can accept a request: it has the address, and a program listens on the port. */
 import type { Address } from '../../../model/address.ts';
 import type { Mode } from '../../../model/config/virtual-service.ts';
+import type { FindingCode } from '../../../model/finding-table.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { acceptsRequestsFor, type ListeningSocket, listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
 import { findCapture } from '../../host/operations/captured-traffic.ts';
-import { formatNames, type PathCode } from './path-finding.ts';
+import { formatNames } from './path-finding.ts';
 import type { HostReader } from './path-host-reader.ts';
 
 export interface RealserverFault {
   /** null if the fault only explains a failed probe, and is no finding by itself. */
-  readonly code: PathCode | null;
+  readonly code: FindingCode | null;
   readonly message: string;
   readonly hints: readonly string[];
 }

@@ -54,7 +54,6 @@ export async function judgeRealserverRoutes(context: PathContext): Promise<PathP
   const notes = [...Map.groupBy(unverified, ({ reason }) => reason)].map(
     ([reason, paths]): PathProblem => ({
       code: 'path.routes_not_verified',
-      severity: 'not-verified',
       message: `the routes of ${formatNames(paths.map(({ realserver }) => realserver))} were not verified: ${reason}`,
     }),
   );

@@ -11,7 +11,7 @@ import { describeError, findAddressOnLink, findHeldVip, type PathContext, type P
 import { findStalledHandshakes } from './path-handshakes.ts';
 import { judgeProbes, type ProbeOutcome } from './path-probe-rules.ts';
 import { judgeRealserverRoutes } from './path-realserver-routes.ts';
-import { describeUnverifiedSettings, explainUnmanagedFailure, omitUnmanagedRealservers } from './path-unmanaged.ts';
+import { describeUnverifiedSettings, omitUnmanagedRealservers } from './path-unmanaged.ts';
 
 export async function judgePaths(context: PathContext, probes: ProbeOutcome): Promise<PathProblem[]> {
   if (context.services.length === 0) return [];
@@ -32,7 +32,7 @@ export async function judgePaths(context: PathContext, probes: ProbeOutcome): Pr
   ).flat();
   const distinct = new Map(problems.map((problem) => [`${problem.service} ${problem.message}`, problem]));
   return [...describeUnverifiedSettings(context), ...distinct.values()].map((problem) =>
-    confirmByTraffic(explainUnmanagedFailure(context, probes, problem), problems),
+    confirmByTraffic(problem, problems),
   );
 }
 
@@ -41,7 +41,6 @@ export function guardRule(director: string, subject: string, rule: Promise<PathP
   return rule.catch((error: unknown) => [
     {
       code: 'path.not_tested',
-      severity: 'not-verified',
       message: `${subject} of ${director} could not be verified: ${describeError(error)}`,
     },
   ]);
@@ -97,7 +96,6 @@ function describeMarkRule(director: string, { name, mark }: ServiceConfig, hasRu
 function describeMissingListeners({ name }: ServiceConfig): PathProblem {
   return {
     code: 'path.probe_skipped',
-    severity: 'not-verified',
     service: name,
     message: `the paths to the realservers of service ${name} were not verified, because the service has no \`listen\``,
   };

@@ -6,9 +6,9 @@
 import type { Config } from '../../../model/config/config.ts';
 import { omitUnusedDestinations, selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import type { Finding } from '../../../model/finding.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { findReadState, isRead } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { createDirectorAgent } from '../../reach/director-agent.ts';
 import { readConfigFile } from '../../reach/running-config.ts';
@@ -48,7 +48,7 @@ class MissingConfigError extends Error {}
  * Tests the paths. A host that fails or has no connection gives a `not-verified` finding.
  * @throws the reason of `signal`, and nothing else
  */
-export async function verifyPaths(options: PathVerificationOptions): Promise<VerificationFinding[]> {
+export async function verifyPaths(options: PathVerificationOptions): Promise<Finding[]> {
   const hosts = createHostReader(options.connections, options.signal, options.awaited);
   // All probes end before any route is looked up, because the agents loosen their source validation while they probe.
   const probed = await Promise.all(
@@ -57,7 +57,6 @@ export async function verifyPaths(options: PathVerificationOptions): Promise<Ver
       result: await probeThrough(director, hosts, options).catch(
         (error: unknown): PathProblem => ({
           code: 'path.not_tested',
-          severity: 'not-verified',
           ...(!(error instanceof MissingConfigError) && { unread: true }),
           message: `the paths through ${director} were not verified: ${describeError(error)}`,
         }),
@@ -90,7 +89,7 @@ export async function verifyHandshakes(
   },
   views: readonly DirectorView[],
   skipped: readonly string[],
-): Promise<VerificationFinding[]> {
+): Promise<Finding[]> {
   const hosts = createHostReader(connections, signal);
   const skippedNames = new Set(skipped);
   const findings = views.filter(isRead).map(async ({ director, state }) => {

@@ -8,13 +8,12 @@ import { findPreviousService, indexServices } from '../../../model/config/find-s
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import { findOtherGroupMembers } from '../../../model/config/sync-group.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { createFinding, type Finding, hasCode } from '../../../model/finding.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findReadState, isRead } from '../../../model/status/director-view.ts';
 import { findStandbys, isListed } from '../../../model/status/roles-and-standbys.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { isComingUp } from './service-state.ts';
-import { createStateFinding, hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 import { showsMissingApplication } from './verdict.ts';
 
@@ -42,13 +41,9 @@ export interface UpdatedDirector {
 }
 
 /** @param findings - all findings after the update of the director */
-export function findRegressions(
-  baseline: Baseline,
-  update: UpdatedDirector,
-  findings: readonly VerificationFinding[],
-): VerificationFinding[] {
+export function findRegressions(baseline: Baseline, update: UpdatedDirector, findings: readonly Finding[]): Finding[] {
   const faults = new Set(findings.map((finding) => toFaultKey(finding.director, finding)));
-  const isUnrelated = (finding: VerificationFinding): boolean =>
+  const isUnrelated = (finding: Finding): boolean =>
     isSharedByUnchanged(update, finding.service, (director) => faults.has(toFaultKey(director, finding)));
   return findings.filter((finding) => {
     if (finding.director !== null && finding.director !== update.director) return false;
@@ -67,7 +62,7 @@ export function findRegressions(
  * Finds the services whose traffic the change has sent to the standbys, because no other realserver has the role. A
  * denied role is no fault, so the verification has no finding for it.
  */
-export function findLostRoles(baseline: Baseline, update: UpdatedDirector): VerificationFinding[] {
+export function findLostRoles(baseline: Baseline, update: UpdatedDirector): Finding[] {
   const { director, config, views } = update;
   const state = findReadState(views, director);
   const usesStandbys = (own: AgentState | null, service: string): boolean =>
@@ -87,7 +82,7 @@ export function findLostRoles(baseline: Baseline, update: UpdatedDirector): Veri
     if (denied === undefined || isUnrelated) return [];
     const { realserver, lastError, check } = denied;
     const message = `service ${service.name} uses its standbys on ${director}, because ${realserver} does not have the role: ${lastError ?? check}`;
-    return createStateFinding('state.role_lost', { director, service: service.name, realserver }, message);
+    return createFinding('state.role_lost', { director, service: service.name, realserver }, message);
   });
 }
 
@@ -106,11 +101,11 @@ function isSharedByUnchanged(
 
 const listChecked = memoize(({ checks }: AgentState) => new Set(checks.map(({ service }) => service)));
 
-function toFaultKey(director: string | null, { code, service, realserver }: VerificationFinding): string {
+function toFaultKey(director: string | null, { code, service, realserver }: Finding): string {
   return JSON.stringify([director, code, service, realserver]);
 }
 
-function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
+function isNewDirectorFault(baseline: Baseline, update: UpdatedDirector, finding: Finding): boolean {
   const { director, config, heldInstances } = update;
   const responding = baseline.views.filter(isRead).map((view) => view.director);
   const isAboutHearing = hasCode(finding, 'state.master_not_heard', 'state.no_master', 'state.multiple_masters');
@@ -142,11 +137,9 @@ function awaitsGroupMaster(
   return instance.vips.every(({ address }) => !running.has(address));
 }
 
-const groupByService = memoize((findings: readonly VerificationFinding[]) =>
-  Map.groupBy(findings, ({ service }) => service),
-);
+const groupByService = memoize((findings: readonly Finding[]) => Map.groupBy(findings, ({ service }) => service));
 
-function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding: VerificationFinding): boolean {
+function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding: Finding): boolean {
   const service = indexServices(update.config.services).get(finding.service ?? '');
   if (service === undefined) return false;
   const previous = findPreviousService(baseline.config, service);
@@ -154,7 +147,7 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
     return previous !== undefined && losesAddress(baseline, previous, service);
   if (previous === undefined) return isFaultOfNewService(service, finding);
   const references = findReferenceDirectors(baseline, update.director, previous.name);
-  const listEarlier = (name: string | null): VerificationFinding[] =>
+  const listEarlier = (name: string | null): Finding[] =>
     (groupByService(baseline.findings).get(name) ?? []).filter(({ director }) => references.includes(director ?? ''));
   const inService = listEarlier(previous.name);
   const wasUnusable = inService.some((earlier) =>
@@ -179,7 +172,7 @@ function isNewServiceFault(baseline: Baseline, update: UpdatedDirector, finding:
 }
 
 /** A realserver can pass its checks while its service is unusable, because it is drained or lacks the role. */
-function passedChecks(ofService: readonly VerificationFinding[], realserver: string | undefined): boolean {
+function passedChecks(ofService: readonly Finding[], realserver: string | undefined): boolean {
   return !ofService.some((own) => own.realserver === realserver || hasCode(own, 'state.table_not_programmed'));
 }
 
@@ -211,7 +204,7 @@ function losesAddress({ findings }: Baseline, previous: ServiceConfig, { listen 
  * Whether a finding about a new service counts as a fault. It does not if the application may simply not be running
  * yet. A passing health check of the service's port shows that the application is running.
  */
-function isFaultOfNewService(service: ServiceConfig, finding: VerificationFinding): boolean {
+function isFaultOfNewService(service: ServiceConfig, finding: Finding): boolean {
   if (hasCode(finding, 'state.no_healthy_realserver', 'state.realserver_down')) return false;
   return !showsMissingApplication(finding) || checksEveryListener(service);
 }

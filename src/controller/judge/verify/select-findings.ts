@@ -1,21 +1,18 @@
 /** Selects the state findings that answer the questions of single commands. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
+import { type Finding, grade, hasCode } from '../../../model/finding.ts';
 import { type DirectorView, isUnread } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { concernsAnnouncement, hasCode } from './state-finding.ts';
+import { formatMerged, mergeFindings } from './merge-findings.ts';
 import { verifyState } from './state-verification.ts';
 
-/** Lists the alarms of `status`. Its tables show failing checks, and a result that is pending is no alarm. */
-export function listAlarms(findings: readonly VerificationFinding[], views: readonly DirectorView[]): string[] {
-  const isAlarm = (finding: VerificationFinding): boolean => {
-    if (hasCode(finding, 'state.agent_unreadable'))
-      return !views.filter(isUnread).find(({ director }) => director === finding.director)?.foreign;
-    if (finding.severity === 'not-verified')
-      return hasCode(finding, 'state.master_unknown', 'state.external_vip_unknown', 'state.announcer_unknown');
-    // The agent has its own alarm for the rules of blocks.
-    return !hasCode(finding, 'state.realserver_down', 'state.block_rules_failed');
-  };
-  return [...new Set(findings.filter(isAlarm).map(({ message }) => message))];
+/** Lists the alarms of `status`. A director that still runs keepalived is none. */
+export function listAlarms(findings: readonly Finding[], views: readonly DirectorView[]): string[] {
+  const foreign = views.filter(isUnread).flatMap((view) => (view.foreign ? view.director : []));
+  const alarms = mergeFindings(findings.filter((finding) => grade(finding, 'status') !== 'ignore'));
+  return alarms
+    .filter((finding) => !(hasCode(finding, 'state.agent_unreadable') && foreign.includes(finding.director ?? '')))
+    .map(formatMerged);
 }
 
 /**
@@ -25,11 +22,12 @@ export function listAlarms(findings: readonly VerificationFinding[], views: read
 export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const own = config.instances.filter(({ speakers }) => speakers.some((speaker) => speaker.director === director));
   const problems = verifyState(config, views).filter((finding) => {
-    if (finding.director === null)
-      return own.some(({ name }) => name === finding.instance) && !hasCode(finding, 'state.unlisted_instance');
-    if (finding.director !== director || concernsAnnouncement(finding)) return false;
-    if (finding.service !== null) return hasCode(finding, 'state.table_not_programmed', 'state.keys_unsupported');
-    return finding.severity !== 'warning' || hasCode(finding, 'state.not_applied', 'state.config_outdated');
+    // A service that is not applied yet does not keep a director from serving the others.
+    if (grade(finding, 'maintain') !== 'stop' || (finding.service !== null && finding.severity !== 'failure'))
+      return false;
+    return finding.director === null
+      ? own.some(({ name }) => name === finding.instance)
+      : finding.director === director;
   });
   return (problems.find((finding) => finding.director !== null) ?? problems[0])?.message ?? null;
 }

@@ -4,15 +4,14 @@ import type { Config } from '../../../model/config/config.ts';
 import { listRoleAndStandbyKeys } from '../../../model/config/roles-and-standbys.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { createStateFinding } from './state-finding.ts';
 
 /** The number of failing realservers whose cause a message quotes. */
 const MAX_QUOTED_CAUSES = 3;
 
-export function verifyServices(config: Config, director: string, state: AgentState): VerificationFinding[] {
+export function verifyServices(config: Config, director: string, state: AgentState): Finding[] {
   const checks = Map.groupBy(state.checks, ({ service }) => service);
   const entries = Map.groupBy(state.ipvs.services, ({ name }) => name);
   const policies = new Map(state.policies?.map((policy) => [policy.name, policy]));
@@ -36,20 +35,20 @@ export function verifyServices(config: Config, director: string, state: AgentSta
   ];
 }
 
-export function verifyTable(director: string, { ipvs: { inSync, error } }: AgentState): VerificationFinding[] {
+export function verifyTable(director: string, { ipvs: { inSync, error } }: AgentState): Finding[] {
   const message = `${director} could not program its IPVS table: ${error ?? 'the agent gives no cause'}`;
   return inSync
     ? []
-    : [createStateFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
+    : [createFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
 }
 
 /** An older agent treats a standby as a normal realserver, and a role check as an ordinary one. */
-function verifyKeys(director: string, service: ServiceConfig, state: AgentState): VerificationFinding[] {
+function verifyKeys(director: string, service: ServiceConfig, state: AgentState): Finding[] {
   const keys = hasCapability(state, 'roles_and_standbys') ? [] : listRoleAndStandbyKeys(service);
   if (keys.length === 0) return [];
   const message = `lvs-agent ${state.version} on ${director} does not know \`${keys.join('` and `')}\` of service ${service.name}`;
   const hints = ['run lvsctl apply, which upgrades the agent'];
-  return [createStateFinding('state.keys_unsupported', { director, service: service.name }, message, hints)];
+  return [createFinding('state.keys_unsupported', { director, service: service.name }, message, hints)];
 }
 
 const FAIL_OPEN_NOTE = '; traffic is still sent to them (fail_open)';
@@ -66,17 +65,15 @@ function verifyService(
   director: string,
   { name, realservers }: ServiceConfig,
   { entries, checks, policy }: ServiceReport,
-): VerificationFinding[] {
+): Finding[] {
   const subject = { director, service: name };
   if (entries.length === 0 && policy === undefined)
     return [
-      createStateFinding('state.not_applied', subject, `${director} does not run service ${name} yet`, [
-        'run lvsctl apply',
-      ]),
+      createFinding('state.not_applied', subject, `${director} does not run service ${name} yet`, ['run lvsctl apply']),
     ];
   if (entries.length === 0) {
     const message = `service ${name} is missing from the IPVS table of ${director}`;
-    return [createStateFinding('state.table_not_programmed', subject, message, [formatJournalHint(director)])];
+    return [createFinding('state.table_not_programmed', subject, message, [formatJournalHint(director)])];
   }
   const destinations = entries.flatMap((entry) => entry.destinations);
   const weighted = new Set(
@@ -87,7 +84,7 @@ function verifyService(
   weighted.delete(SORRY_SERVER_NAME);
   if (weighted.size === 0 && realservers.every(({ weight }) => weight === 0)) {
     const message = `the topology gives no realserver of service ${name} a weight, so ${director} sends them no clients`;
-    return [createStateFinding('state.service_disabled', subject, message)];
+    return [createFinding('state.service_disabled', subject, message)];
   }
   const fallback = policy?.failOpen ? FAIL_OPEN_NOTE : policy?.sorry === 'serves' ? SORRY_NOTE : '';
   return verifyHealth(
@@ -104,7 +101,7 @@ function verifyHealth(
   checks: readonly CheckState[],
   weighted: ReadonlySet<string>,
   fallback: string,
-): VerificationFinding[] {
+): Finding[] {
   const { director, service } = subject;
   const failing = pickOnePerRealserver(checks.filter(isFailing));
   const withoutRole = pickOnePerRealserver(checks.filter(({ verdict }) => verdict === 'no-role'));
@@ -119,7 +116,7 @@ function verifyHealth(
     ...[...pending.values()]
       .filter((check) => !failing.has(formatDestinationLabel(check)))
       .map(({ realserver, check }) =>
-        createStateFinding(
+        createFinding(
           'state.check_pending',
           { ...subject, realserver },
           `check ${check} of ${realserver} has no result yet on ${director}`,
@@ -134,7 +131,7 @@ function verifyHealth(
     causes.slice(0, MAX_QUOTED_CAUSES).join('; ') ||
     (pending.size > 0 ? 'no check has passed yet' : 'all of them have weight 0, because of a drain or a lost quorum');
   const message = `service ${service} has no healthy realserver on ${director} (${cause})${fallback}`;
-  return [createStateFinding('state.no_healthy_realserver', subject, message), ...findings];
+  return [createFinding('state.no_healthy_realserver', subject, message), ...findings];
 }
 
 /** Returns a function that suggests `role: true` for a check that fails on all realservers but one. */
@@ -162,12 +159,12 @@ export function isComingUp({ verdict, latencyMs, lastError }: CheckState): boole
  * Lists the checks that the verdict about a change must wait for. The findings of a realserver that fails one check say
  * nothing about its other checks, which may have changed.
  */
-export function listUnsettledChecks(director: string, { checks }: AgentState): VerificationFinding[] {
+export function listUnsettledChecks(director: string, { checks }: AgentState): Finding[] {
   return checks
     .filter((own) => own.ranAt === null || isComingUp(own))
     .map(({ service, realserver, check, ranAt }) => {
       const message = `check ${check} of ${realserver} has ${ranAt === null ? 'no result yet' : 'not yet passed often enough'} on ${director}`;
-      return createStateFinding('state.check_pending', { director, service, realserver }, message);
+      return createFinding('state.check_pending', { director, service, realserver }, message);
     });
 }
 
@@ -175,10 +172,15 @@ function isFailing({ verdict, lastError }: CheckState): boolean {
   return verdict === 'down' && lastError !== null;
 }
 
-function describeFailingCheck(director: string, check: CheckState, hints: readonly string[] = []): VerificationFinding {
+function describeFailingCheck(director: string, check: CheckState, hints: readonly string[] = []): Finding {
   const { service, realserver } = check;
   const message = `${formatDestinationLabel(check)} fails its check for service ${service} on ${director}: ${describeCause(check)}`;
-  return createStateFinding('state.realserver_down', { director, service, realserver }, message, hints);
+  return createFinding(
+    'state.realserver_down',
+    { director, service, realserver, evidence: describeCause(check) },
+    message,
+    hints,
+  );
 }
 
 /**

@@ -2,14 +2,14 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import type { StateCode } from './state-finding.ts';
+import type { Finding } from '../../../model/finding.ts';
+import type { FindingCode } from '../../../model/finding-table.ts';
 
 /** The agent reads the IPVS table, and gets a report from its VRRP process, at least once a second. */
 const REPORT_DELAY_MS = 1_500;
 /** A starting agent waits up to 2 s for its peers, which send a message every second. */
 const PEER_DELAY_MS = 3_000;
-const FIXED_DELAYS_MS: Readonly<Partial<Record<StateCode, number>>> = {
+const FIXED_DELAYS_MS: Readonly<Partial<Record<FindingCode, number>>> = {
   // Most commands that fail do so at once. `failover` and `maintain` have their own, longer wait.
   'state.master_command_pending': 10_000,
   'state.confirm_denied': 30_000,
@@ -30,7 +30,7 @@ const MAX_SETTLE_MS = 60_000;
  * Returns a function that gives the time for which a finding may be temporary.
  * @param awaitsRecovery - whether a failed check may be about to pass again
  */
-export function createSettleTimes(config: Config, awaitsRecovery: boolean): (finding: VerificationFinding) => number {
+export function createSettleTimes(config: Config, awaitsRecovery: boolean): (finding: Finding) => number {
   const electionMs = 4 * findMax(config.instances.map(({ advertIntervalMs }) => advertIntervalMs)) + PEER_DELAY_MS;
   const variants = new Set(config.directors.map(({ name }) => selectDirectorConfig(config, name)));
   const checkMs = findMax([...variants].flatMap(listCheckDelays)) + REPORT_DELAY_MS;
@@ -44,7 +44,7 @@ export function createSettleTimes(config: Config, awaitsRecovery: boolean): (fin
     'state.table_not_programmed': REPORT_DELAY_MS,
     'state.fault': REPORT_DELAY_MS,
     'state.peer_not_heard': PEER_DELAY_MS,
-  } satisfies Partial<Record<StateCode, number>>;
+  } satisfies Partial<Record<FindingCode, number>>;
   const scriptMs = findMax([...variants].flatMap(({ scripts }) => scripts.map(({ timeoutMs }) => timeoutMs)));
   return ({ code, severity }) => {
     const settleMs = Math.min(byCode[code] ?? (severity === 'failure' ? electionMs : 0), MAX_SETTLE_MS);

@@ -6,6 +6,8 @@
 import type { Config } from '../../../model/config/config.ts';
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
+import type { FindingCode } from '../../../model/finding-table.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import {
   type DirectorView,
@@ -18,27 +20,25 @@ import {
 import { formatStaleDrainAlarm } from '../../../model/status/drain.ts';
 import { formatHoldAlarm } from '../../../model/status/master-role-blocked-alarm.ts';
 import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/trial.ts';
-import { formatSilentPeer } from '../../../model/status/unresponsive-peer-alarm.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
+import { listAgentAlarms } from './agent-alarms.ts';
 import { verifyAnnouncements } from './announcement-state.ts';
-import { listApplicationAlarms, verifyApplications } from './application-state.ts';
+import { verifyApplications } from './application-state.ts';
 import { verifyBlocks } from './block-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
 import { verifyServices } from './service-state.ts';
-import { createStateFinding, type StateCode } from './state-finding.ts';
 import { verifyInstance, verifyUnlistedInstances } from './vrrp-state.ts';
 
 /** A peer counts as lost after this time, as it does in the agents. Agents send a peer sync message every second. */
 const PEER_TIMEOUT_MS = 10_000;
 
 export interface Verification {
-  readonly findings: readonly VerificationFinding[];
+  readonly findings: readonly Finding[];
   /** The states that the findings are based on. */
   readonly views: readonly DirectorView[];
 }
 
 /** @param views - the directors that were asked; a director of `config` that is missing here is not judged */
-export function verifyState(config: Config, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyState(config: Config, views: readonly DirectorView[]): Finding[] {
   return [
     ...views.filter(isUnread).map(describeUnreadable),
     ...config.instances.flatMap((instance) => verifyInstance(instance, views)),
@@ -53,15 +53,16 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Ver
         ...verifyServices(selectDirectorConfig(config, director), director, state),
         ...verifyApplications(director, state),
         ...verifyKeyReplacement(director, state),
+        ...listAgentAlarms(director, state, views),
         ...verifyDirector(director, state, views),
       ]),
   ];
 }
 
-function verifyKeyReplacement(director: string, { exchange }: AgentState): VerificationFinding[] {
+function verifyKeyReplacement(director: string, { exchange }: AgentState): Finding[] {
   if (!exchange?.nextKey) return [];
   const message = `${director} still accepts the old peer sync key, because its replacement has not finished`;
-  return [createStateFinding('state.key_not_replaced', { director }, message, ['run lvsctl replace-key'])];
+  return [createFinding('state.key_not_replaced', { director }, message, ['run lvsctl replace-key'])];
 }
 
 export function isHeard(heardAt: number | null, at: number): boolean {
@@ -69,11 +70,7 @@ export function isHeard(heardAt: number | null, at: number): boolean {
 }
 
 /** Reports each peer that should be sending to this director but is not heard. */
-function verifyPeerSync(
-  director: string,
-  { exchange, at }: AgentState,
-  views: readonly DirectorView[],
-): VerificationFinding[] {
+function verifyPeerSync(director: string, { exchange, at }: AgentState, views: readonly DirectorView[]): Finding[] {
   if (exchange === undefined || exchange.key === null) return [];
   return exchange.peers.flatMap((peer) => {
     const sender = findReadState(views, peer.director)?.exchange;
@@ -84,16 +81,16 @@ function verifyPeerSync(
       sender.key === exchange.key
         ? `allow UDP port ${PEER_SYNC_PORT} between the directors, and check that their clocks agree`
         : 'the directors have different peer sync keys: run lvsctl apply';
-    return createStateFinding(
+    return createFinding(
       'state.peer_not_heard',
-      { director },
+      { director, peer: peer.director },
       `${director} receives no peer sync messages (UDP port ${PEER_SYNC_PORT}) from ${peer.director} at ${peer.address}`,
       [hint],
     );
   });
 }
 
-function describeUnreadable({ director, silence: cause, foreign }: UnreadDirector): VerificationFinding {
+function describeUnreadable({ director, silence: cause, foreign }: UnreadDirector): Finding {
   // SSH errors already start with the host name.
   const isNamed = cause.startsWith(`${director}:`) || cause.startsWith(`${director} (`);
   const message = foreign
@@ -101,23 +98,15 @@ function describeUnreadable({ director, silence: cause, foreign }: UnreadDirecto
     : isNamed
       ? cause
       : `${director}: ${cause}`;
-  return createStateFinding('state.agent_unreadable', { director }, message);
+  return createFinding('state.agent_unreadable', { director }, message);
 }
 
-function verifyDirector(director: string, state: AgentState, views: readonly DirectorView[]): VerificationFinding[] {
-  const { at, alarms, config, ipvs, holds = [], overrides, sync } = state;
-  // A peer that runs keepalived has no agent that could be heard. All releases word this alarm the same.
-  const expected = views
-    .filter(isUnread)
-    .flatMap((view) => (view.foreign ? [`${formatSilentPeer(view.director)} `] : []));
-  const reported = listApplicationAlarms(state);
-  const isNews = (alarm: string): boolean => !reported.has(alarm) && !expected.some((text) => alarm.startsWith(text));
-  const errors = [config.error, ipvs.inSync ? ipvs.error : null].filter((error) => error !== null);
+function verifyDirector(director: string, state: AgentState, views: readonly DirectorView[]): Finding[] {
+  const { at, config, ipvs, holds = [], overrides, sync } = state;
   const newest = Math.max(...listReadStates(views).map((own) => getConfirmedConfig(own).generation));
   const outdated = `its configuration is outdated (generation ${config.generation}, another director has ${newest}); run lvsctl apply`;
   const syncFault = sync?.sends ? 'only sends' : sync?.hears ? 'only receives' : 'is off';
-  const texts: [StateCode, readonly string[]][] = [
-    ['state.agent_alarm', [...alarms, ...errors].filter(isNews)],
+  const texts: [FindingCode, readonly string[]][] = [
     ['state.held', holds.flatMap(formatHoldAlarm)],
     ['state.stale_drain', overrides.flatMap((override) => formatStaleDrainAlarm(override, at))],
     [
@@ -129,6 +118,6 @@ function verifyDirector(director: string, state: AgentState, views: readonly Dir
     ['state.sync_off', sync === undefined || (sync.sends && sync.hears) ? [] : [`connection sync ${syncFault}`]],
   ];
   return texts.flatMap(([code, own]) =>
-    [...new Set(own)].map((text) => createStateFinding(code, { director }, `${director}: ${text}`)),
+    [...new Set(own)].map((text) => createFinding(code, { director }, `${director}: ${text}`)),
   );
 }

@@ -1,9 +1,9 @@
 /** Finds out whether the target of a failover would serve the clients worse than the current MASTER. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
+import { type Finding, grade, hasCode } from '../../../model/finding.ts';
 import { BEST_RANK, findLowerStep, type Rank } from '../../../model/rank.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 
 interface Move {
@@ -16,8 +16,8 @@ interface Move {
  * Returns the failures of the failover target in the services that move to it. A service is left out if the current
  * MASTER serves it equally badly or worse.
  */
-export function findTargetObjections(config: Config, move: Move, verification: Verification): VerificationFinding[] {
-  const failures = verification.findings.filter(({ severity }) => severity === 'failure');
+export function findTargetObjections(config: Config, move: Move, verification: Verification): Finding[] {
+  const failures = verification.findings.filter((finding) => grade(finding, 'takeover') === 'stop');
   const objections = listMovingServices(config, move).flatMap((service) => {
     const [onMaster, onTarget] = [move.from, move.to].map((director) =>
       failures.filter(
@@ -25,7 +25,7 @@ export function findTargetObjections(config: Config, move: Move, verification: V
           finding.director === director &&
           finding.instance === null &&
           (finding.service ?? service) === service &&
-          !hasCode(finding, 'state.peer_not_heard', 'state.tracker_down'),
+          !hasCode(finding, 'state.tracker_down'),
       ),
     );
     const [master, target] = [
@@ -34,11 +34,11 @@ export function findTargetObjections(config: Config, move: Move, verification: V
     ];
     if (findLowerStep(master, target)) return [];
     if (findLowerStep(target, master)) return onTarget ?? [];
-    const isShared = (finding: VerificationFinding): boolean =>
+    const isShared = (finding: Finding): boolean =>
       onMaster?.some((other) => isPath(other) && other.realserver === finding.realserver) ?? false;
     return (onTarget ?? []).filter((finding) => isPath(finding) && !isShared(finding));
   });
-  const listSick = (director: string): VerificationFinding[] =>
+  const listSick = (director: string): Finding[] =>
     failures.filter(
       (own) =>
         own.director === director && hasCode(own, 'state.tracker_down') && move.instances.includes(own.instance ?? ''),
@@ -62,7 +62,7 @@ function rankService(
   verification: Verification,
   director: string,
   service: string,
-  failures: readonly VerificationFinding[] = [],
+  failures: readonly Finding[] = [],
 ): Rank {
   if (failures.every(isPath)) return BEST_RANK;
   return { ...BEST_RANK, failing: 1, empty: Number(!hasWeight(verification, director, service)) };
@@ -73,6 +73,6 @@ function hasWeight({ views }: Verification, director: string, service: string): 
   return entries.some(({ name, destinations }) => name === service && destinations.some(({ weight }) => weight > 0));
 }
 
-function isPath({ code }: VerificationFinding): boolean {
+function isPath({ code }: Finding): boolean {
   return code.startsWith('path.');
 }

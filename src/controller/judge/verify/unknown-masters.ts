@@ -1,10 +1,10 @@
 /** Detects a second MASTER that is not in the topology, such as a director that was removed. Does no I/O. */
+
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { Master } from '../../../model/status/split-brain.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { createStateFinding } from './state-finding.ts';
 
 /** Finds routers that are not in the topology and that keep advertising our VIPs while this director is MASTER. */
-export function findUnknownMasters(name: string, { director, at, instance }: Master): VerificationFinding[] {
+export function findUnknownMasters(name: string, { director, at, instance }: Master): Finding[] {
   const { state, since, vips, advertIntervalMs, strangers = [] } = instance;
   if (state !== 'MASTER') return [];
   const masterDownMs = 4 * advertIntervalMs;
@@ -14,7 +14,7 @@ export function findUnknownMasters(name: string, { director, at, instance }: Mas
     return !router.isKnown && hasOurVip && isAdvertising && router.at - since >= masterDownMs;
   });
   return rivals.map(({ source }) =>
-    createStateFinding(
+    createFinding(
       'state.multiple_masters',
       { instance: name },
       `${name} has 2 MASTERs: ${director} and ${source}, which is not in the topology`,

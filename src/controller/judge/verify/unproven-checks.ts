@@ -7,12 +7,11 @@ import { findPreviousService } from '../../../model/config/find-service.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { Baseline, UpdatedDirector } from './regressions.ts';
 import { listServiceChecks } from './service-lookup.ts';
-import { createStateFinding } from './state-finding.ts';
 
 /** A replica never passes the role check, so each kind needs its own proof. */
 const KINDS = [
@@ -20,7 +19,7 @@ const KINDS = [
   { isRole: true, noun: 'role check', condition: 'has the role' },
 ] as const;
 
-export function findUnprovenChecks(baseline: Baseline, update: UpdatedDirector): VerificationFinding[] {
+export function findUnprovenChecks(baseline: Baseline, update: UpdatedDirector): Finding[] {
   const { director, views, unchanged } = update;
   const state = findReadState(views, director);
   if (state === null) return [];
@@ -38,9 +37,7 @@ export function findUnprovenChecks(baseline: Baseline, update: UpdatedDirector):
       const { realserver, lastError } = failure;
       const message = `no realserver of service ${service.name} passes its changed ${noun} on ${director} (${realserver}: ${lastError})`;
       const hint = `correct the ${noun}, or apply again when a realserver ${condition}`;
-      return createStateFinding('state.check_unproven', { director, service: service.name, realserver }, message, [
-        hint,
-      ]);
+      return createFinding('state.check_unproven', { director, service: service.name, realserver }, message, [hint]);
     }),
   );
 }

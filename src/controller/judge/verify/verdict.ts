@@ -8,13 +8,12 @@ import type { Config } from '../../../model/config/config.ts';
 import { indexServices } from '../../../model/config/find-service.ts';
 import { checksEveryListener } from '../../../model/config/listener-checks.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { type Finding, grade, hasCode, type VerificationReport } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { type DirectorView, findReadState, isUnread, listReadStates } from '../../../model/status/director-view.ts';
-import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
-import { showsDeadApplication } from './application-state.ts';
+import { listSickTrackers } from '../../../model/status/vrrp-tracker-status.ts';
 import { listServedAddresses } from './external-vip-state.ts';
 import { listServiceChecks } from './service-lookup.ts';
-import { concernsAnnouncement, hasCode } from './state-finding.ts';
 import type { Verification } from './state-verification.ts';
 
 /** What a command knows about the time before its change. */
@@ -33,7 +32,7 @@ export function judgeVerification(
   verification: Verification,
   history: ChangeHistory = {},
 ): VerificationReport {
-  const findings = verification.findings.map((finding): VerificationFinding => {
+  const findings = verification.findings.map((finding): Finding => {
     if (isUnanswered(finding) && history.required?.includes(finding.director ?? ''))
       return { ...finding, severity: 'failure' };
     const isTolerated = finding.severity === 'failure' && !failsCommand(config, finding, verification.views, history);
@@ -43,18 +42,18 @@ export function judgeVerification(
 }
 
 /** Whether a test is missing because its director did not answer. */
-export function isUnanswered(finding: VerificationFinding): boolean {
+export function isUnanswered(finding: Finding): boolean {
   return finding.unread === true || hasCode(finding, 'state.agent_unreadable');
 }
 
-export function toReport(findings: readonly VerificationFinding[]): VerificationReport {
+export function toReport(findings: readonly Finding[]): VerificationReport {
   return { passed: findings.every(({ severity }) => severity !== 'failure'), findings: [...findings] };
 }
 
 /** Whether to wait for a finding to disappear: always for a pending result, and for a failure that fails the command. */
 export function isWorthWaitingFor(
   config: Config,
-  finding: VerificationFinding,
+  finding: Finding,
   views: readonly DirectorView[],
   history: ChangeHistory,
 ): boolean {
@@ -63,24 +62,31 @@ export function isWorthWaitingFor(
 
 function failsCommand(
   config: Config,
-  finding: VerificationFinding,
+  finding: Finding,
   views: readonly DirectorView[],
   history: ChangeHistory,
 ): boolean {
-  if (finding.severity !== 'failure') return false;
-  if (finding.director === null || concernsAnnouncement(finding)) return true;
-  if (hasCode(finding, 'state.tracker_down', 'state.confirm_denied')) return showsDeadApplication(finding, views);
-  if (
-    hasCode(finding, 'state.master_not_heard', 'state.peer_not_heard', 'state.address_conflict', 'state.route_missing')
-  )
-    return true;
+  return grade(finding, 'verify', () => affectsClients(config, finding, views, history)) === 'stop';
+}
+
+/** @param history - if given, a service whose application has not started yet has no clients */
+export function affectsClients(
+  config: Config,
+  finding: Finding,
+  views: readonly DirectorView[],
+  history?: ChangeHistory,
+): boolean {
+  if (finding.director === null) return true;
   const state = findReadState(views, finding.director);
+  if (state == null) return false;
+  if (hasCode(finding, 'state.tracker_down'))
+    return listSickTrackers(state).some((own) => own.isServing && own.instance === finding.instance);
   // If a fault in an instance leaves its VIPs without a director, a finding about the whole cluster says so.
-  if (state == null || (finding.service === null && finding.instance !== null)) return false;
+  if (finding.service === null && finding.instance !== null) return false;
   const services =
     finding.service === null ? config.services : [indexServices(config.services).get(finding.service) ?? []].flat();
   return services.some(
-    (service) => servesClients(config, state, service) && !isNotStarted(service, finding, views, history),
+    (service) => servesClients(config, state, service) && !(history && isNotStarted(service, finding, views, history)),
   );
 }
 
@@ -88,7 +94,7 @@ function failsCommand(
  * Whether clients of the service reach this director, because it holds one of the service's VIPs. The addresses of a
  * service on an external mark are unknown, so its clients may reach any director that is not a pure BACKUP.
  */
-export function servesClients(config: Config, state: AgentState, { listen }: ServiceConfig): boolean {
+function servesClients(config: Config, state: AgentState, { listen }: ServiceConfig): boolean {
   const held = listServedAddresses(config, state);
   if (listen.length === 0) return held.length > 0 || state.vrrp.instances.length === 0;
   return listen.some(({ address }) => held.includes(address));
@@ -100,7 +106,7 @@ export function servesClients(config: Config, state: AgentState, { listen }: Ser
  */
 function isNotStarted(
   config: ServiceConfig,
-  finding: VerificationFinding,
+  finding: Finding,
   views: readonly DirectorView[],
   { viewsBefore = [], newServices }: ChangeHistory,
 ): boolean {
@@ -120,7 +126,7 @@ function isNotStarted(
 }
 
 /** Whether a path finding may only mean that the application is not running. */
-export function showsMissingApplication({ code }: VerificationFinding): boolean {
+export function showsMissingApplication({ code }: Finding): boolean {
   return code === 'path.probe_failed' || code === 'path.not_listening';
 }
 

@@ -4,10 +4,10 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { type Finding, grade, hasCode, type VerificationReport } from '../../../model/finding.ts';
 import { formatCount } from '../../../model/input-limits.ts';
 import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
 import { isRead } from '../../../model/status/director-view.ts';
-import type { VerificationFinding, VerificationReport } from '../../../model/status/verification.ts';
 import { createDirectorAgent, runNewChecks } from '../../reach/director-agent.ts';
 import { toHostFailure } from '../../reach/host-failure.ts';
 import { orLate, type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
@@ -17,7 +17,6 @@ import { type PathSample, samplePaths } from './path-sample.ts';
 import { type PathVerificationOptions, selectPaths, verifyHandshakes, verifyPaths } from './path-verification.ts';
 import { listUnsettledChecks } from './service-state.ts';
 import { createSettleTimes } from './settle-times.ts';
-import { hasCode, isNotice } from './state-finding.ts';
 import { type Verification, verifyState } from './state-verification.ts';
 import { type ChangeHistory, isWorthWaitingFor, judgeVerification } from './verdict.ts';
 
@@ -46,12 +45,12 @@ export interface VerificationOptions {
   /** Whether to look at the handshakes of clients also in the services that `paths` leaves out. */
   readonly watchesAllTraffic?: boolean;
   /** Selects the findings that are worth waiting for. The default is all failures and pending results. */
-  readonly isAwaited?: (finding: VerificationFinding, state: Verification) => boolean;
+  readonly isAwaited?: (finding: Finding, state: Verification) => boolean;
   /** Whether to wait until failed checks have had time to recover, because a realserver has just been repaired. */
   readonly awaitsRecovery?: boolean;
   /** The director on which to wait for checks that are new or coming up. The agent probes no realserver that is down. */
   readonly awaitsChecksOn?: string;
-  readonly onWait?: (finding: VerificationFinding) => void;
+  readonly onWait?: (finding: Finding) => void;
 }
 
 /** Verifies the cluster. A host that cannot be read gives a `not-verified` finding. Throws only if `signal` aborts. */
@@ -87,7 +86,7 @@ export async function verifyClusterPaths(
   { config, connections, signal, awaited, testPaths = verifyPaths }: ClusterAccess,
   scope: Pick<PathVerificationOptions, 'directors' | 'services' | 'realservers' | 'views'>,
   sample?: PathSample,
-): Promise<VerificationFinding[]> {
+): Promise<Finding[]> {
   if (scope.directors.length === 0) return [];
   const { omitted, tested, total } =
     sample ?? samplePaths(selectPaths(config.services, scope), () => scope.realservers !== undefined);
@@ -95,9 +94,7 @@ export async function verifyClusterPaths(
   if (tested === total) return testPaths(options);
   const message = `tested ${formatCount(tested)} of ${formatCount(total)} paths: ${sample ? 'all that the change can affect, and ' : ''}a random sample; lvsctl doctor tests all`;
   return [
-    ...scope.directors.map((director) =>
-      toFinding(director, { code: 'path.sampled', severity: 'not-verified', message }),
-    ),
+    ...scope.directors.map((director) => toFinding(director, { code: 'path.sampled', message })),
     ...(await testPaths({ ...options, omitted })),
   ];
 }
@@ -111,7 +108,10 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
   const read = async () => {
     const views = await readDirectors(access);
     signal?.throwIfAborted();
-    const state = { findings: verifyState(config, views).filter((finding) => !isNotice(finding)), views };
+    const state = {
+      findings: verifyState(config, views).filter((finding) => grade(finding, 'verify') !== 'ignore'),
+      views,
+    };
     // Each finding code has its own timeout, because one finding can follow another: a failed check, then a FAULT.
     const unsettled = [...state.findings, ...findUnsettledChecks(views, awaitsChecksOn)].filter((finding) => {
       const sinceMs = firstSeenMs.get(finding.code) ?? time.now();
@@ -134,7 +134,7 @@ async function waitUntilSettled(access: ClusterAccess, options: VerificationOpti
   ).state;
 }
 
-function findUnsettledChecks(views: readonly DirectorView[], director: string | undefined): VerificationFinding[] {
+function findUnsettledChecks(views: readonly DirectorView[], director: string | undefined): Finding[] {
   const view = views.filter(isRead).find((candidate) => candidate.director === director);
   return view === undefined ? [] : listUnsettledChecks(view.director, view.state);
 }

@@ -3,13 +3,12 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listInstanceIds, listRouterIds } from '../../../model/config/vrrp-router-ids.ts';
+import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { InstanceState } from '../../../model/status/agent-state.ts';
 import type { DirectorView, ReadDirector } from '../../../model/status/director-view.ts';
 import { isRead } from '../../../model/status/director-view.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import { listRouteErrors } from '../../../model/status/vrrp-route-status.ts';
-import { createStateFinding } from './state-finding.ts';
 import { findUnknownMasters } from './unknown-masters.ts';
 
 export const ALLOW_VRRP_HINT =
@@ -19,7 +18,7 @@ export const ALLOW_VRRP_HINT =
 type Member = Master;
 type Election = Pick<InstanceConfig, 'name' | 'foreignPeers'>;
 
-export function verifyInstance(config: InstanceConfig, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyInstance(config: InstanceConfig, views: readonly DirectorView[]): Finding[] {
   const speakers = views
     .filter(isRead)
     .filter((view) => config.speakers.some(({ director }) => director === view.director));
@@ -38,7 +37,7 @@ export function verifyInstance(config: InstanceConfig, views: readonly DirectorV
 }
 
 /** Reports the election of an instance that the directors run but the topology lacks, as before an apply. */
-export function verifyUnlistedInstances({ instances }: Config, views: readonly DirectorView[]): VerificationFinding[] {
+export function verifyUnlistedInstances({ instances }: Config, views: readonly DirectorView[]): Finding[] {
   const names = new Set(instances.map(({ name }) => name));
   const ids = new Set(instances.flatMap(listInstanceIds));
   const running = views
@@ -50,7 +49,7 @@ export function verifyUnlistedInstances({ instances }: Config, views: readonly D
     );
   return [...Map.groupBy(running, ({ instance }) => instance.name)].flatMap(([name, members]) =>
     verifyMasterCount({ name, foreignPeers: [] }, members, findMasters(members), true).map(({ message }) =>
-      createStateFinding('state.unlisted_instance', { instance: name }, message),
+      createFinding('state.unlisted_instance', { instance: name }, message),
     ),
   );
 }
@@ -84,14 +83,14 @@ function findMasters(members: readonly Member[]): Member[] {
   return staying.length > 0 ? staying : all;
 }
 
-function describeMissingMember(instance: string, { director, state }: ReadDirector): VerificationFinding[] {
+function describeMissingMember(instance: string, { director, state }: ReadDirector): Finding[] {
   const subject = { director, instance };
   if (state.vrrp.alive) {
     const message = `${director} does not run VRRP instance ${instance} yet`;
-    return [createStateFinding('state.not_applied', subject, message, ['run lvsctl apply'])];
+    return [createFinding('state.not_applied', subject, message, ['run lvsctl apply'])];
   }
   const message = `the VRRP process of ${director} is not responding, so it cannot be MASTER of ${instance}`;
-  return [createStateFinding('state.vrrp_not_running', subject, message, [`on ${director}: journalctl -u lvs-vrrp`])];
+  return [createFinding('state.vrrp_not_running', subject, message, [`on ${director}: journalctl -u lvs-vrrp`])];
 }
 
 function verifyMasterCount(
@@ -99,10 +98,10 @@ function verifyMasterCount(
   members: readonly Member[],
   masters: readonly Member[],
   isAllRead: boolean,
-): VerificationFinding[] {
+): Finding[] {
   const subject = { instance: config.name };
   if (masters.length > 1)
-    return [createStateFinding('state.multiple_masters', subject, formatSplitBrainAlarm(config.name, masters))];
+    return [createFinding('state.multiple_masters', subject, formatSplitBrainAlarm(config.name, masters))];
   const [master] = masters;
   if (master !== undefined) return findUnmanagedRival(config, master);
   // The MASTER may be an unmanaged peer, or a director that could not be read.
@@ -115,12 +114,10 @@ function verifyMasterCount(
   const isListening = members.some(({ instance }) => instance.state === 'BACKUP');
   if (!isListening && (!isAllRead || config.foreignPeers.length > 0)) {
     const message = `the MASTER of ${config.name} is unknown, because not all of its routers were read`;
-    return [createStateFinding('state.master_unknown', subject, message)];
+    return [createFinding('state.master_unknown', subject, message)];
   }
   const message = `${config.name} has no MASTER, so no director answers for its VIPs${roles === '' ? '' : ` (${roles})`}`;
-  return [
-    createStateFinding('state.no_master', subject, message, ['lvsctl status shows what each director waits for']),
-  ];
+  return [createFinding('state.no_master', subject, message, ['lvsctl status shows what each director waits for'])];
 }
 
 /** Returns the address of the MASTER that a BACKUP hears, unless that is a member which has since given up the role. */
@@ -131,15 +128,15 @@ function findOutsider(member: Member, members: readonly Member[]): string | unde
 }
 
 /** Only a MASTER advertises. An unmanaged peer that still does so long after our takeover is a second MASTER. */
-function findUnmanagedRival({ name, foreignPeers }: Election, master: Member): VerificationFinding[] {
+function findUnmanagedRival({ name, foreignPeers }: Election, master: Member): Finding[] {
   const { lastAdvert, since, advertIntervalMs } = master.instance;
   if (lastAdvert == null || !foreignPeers.some((peer) => peer === lastAdvert.source)) return [];
   if (!hasRecentAdvert(master) || lastAdvert.at - since < 4 * advertIntervalMs) return [];
   const message = `${name} has 2 MASTERs: ${master.director} and the unmanaged peer ${lastAdvert.source}`;
-  return [createStateFinding('state.multiple_masters', { instance: name }, message, [ALLOW_VRRP_HINT])];
+  return [createFinding('state.multiple_masters', { instance: name }, message, [ALLOW_VRRP_HINT])];
 }
 
-export function verifyMember(name: string, member: Member, masters: readonly Member[]): VerificationFinding[] {
+export function verifyMember(name: string, member: Member, masters: readonly Member[]): Finding[] {
   const { director, instance } = member;
   const { state, cause, owners = [], probingVips = [] } = instance;
   const subject = { director, instance: name };
@@ -155,31 +152,25 @@ export function verifyMember(name: string, member: Member, masters: readonly Mem
     const message = `${director} cannot take a VIP of ${name}: ${uses.join(', ')}`;
     const hint =
       'remove the address from the host with that MAC address and from its network configuration, or choose another VIP; the director retries every few seconds';
-    return [createStateFinding('state.address_conflict', subject, message, [hint])];
+    return [createFinding('state.address_conflict', subject, message, [hint])];
   }
-  if (state === 'FAULT')
-    return [createStateFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${cause}`)];
+  if (state === 'FAULT') return [createFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${cause}`)];
   if (state !== 'MASTER' && state !== 'BACKUP')
-    return [
-      createStateFinding('state.vrrp_not_running', subject, `${name} is in state ${state} on ${director}: ${cause}`),
-    ];
+    return [createFinding('state.vrrp_not_running', subject, `${name} is in state ${state} on ${director}: ${cause}`)];
   return [...listMissingRoutes(name, member), ...listPendingResults(name, member)];
 }
 
-function listMissingRoutes(name: string, { director, instance }: Member): VerificationFinding[] {
+function listMissingRoutes(name: string, { director, instance }: Member): Finding[] {
   const hint = `correct vrrp.${name}.routes; the gateway and the source address must be valid on the MASTER`;
   return listRouteErrors(instance).map((error) =>
-    createStateFinding(
-      'state.route_missing',
-      { director, instance: name },
-      `${director}, the MASTER of ${name}, ${error}`,
-      [hint],
-    ),
+    createFinding('state.route_missing', { director, instance: name }, `${director}, the MASTER of ${name}, ${error}`, [
+      hint,
+    ]),
   );
 }
 
 /** Reports the tests whose result may still put the instance into FAULT or keep it from using a VIP. */
-function listPendingResults(name: string, { director, instance }: Member): VerificationFinding[] {
+function listPendingResults(name: string, { director, instance }: Member): Finding[] {
   const { state, waitingFor, trackers, probingVips = [] } = instance;
   const subject = { director, instance: name };
   const pending = trackers.filter(
@@ -187,18 +178,18 @@ function listPendingResults(name: string, { director, instance }: Member): Verif
   );
   return [
     ...pending.map((tracker) =>
-      createStateFinding(
+      createFinding(
         'state.tracker_pending',
         subject,
         `${tracker.kind} ${tracker.name} has no result yet on ${director}`,
       ),
     ),
     ...probingVips.map((vip) =>
-      createStateFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),
+      createFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),
     ),
     ...(state === 'BACKUP' && waitingFor !== null
       ? [
-          createStateFinding(
+          createFinding(
             'state.takeover_pending',
             subject,
             `${director} is waiting for ${waitingFor} before it may become MASTER of ${name}`,
@@ -208,12 +199,7 @@ function listPendingResults(name: string, { director, instance }: Member): Verif
   ];
 }
 
-function describeDeafMember(
-  name: string,
-  member: Member,
-  master: string,
-  address: string | undefined,
-): VerificationFinding {
+function describeDeafMember(name: string, member: Member, master: string, address: string | undefined): Finding {
   const { director, instance } = member;
   const dropped = Object.entries(instance.lastDropped ?? {})
     .filter(([, { source, at }]) => source === address && isRecent(member, at))
@@ -223,7 +209,7 @@ function describeDeafMember(
       ? [`drops the VRRP advertisements (${dropped.join(', ')})`, 'compare their configurations with lvsctl plan']
       : ['receives no VRRP advertisements (IP protocol 112)', ALLOW_VRRP_HINT];
   const message = `${director} ${problem} from ${master}, the MASTER of ${name}`;
-  return createStateFinding('state.master_not_heard', { director, instance: name }, message, [hint]);
+  return createFinding('state.master_not_heard', { director, instance: name }, message, [hint]);
 }
 
 /** A BACKUP that is about to preempt receives advertisements without accepting their sender as MASTER. */

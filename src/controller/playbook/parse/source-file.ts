@@ -3,7 +3,12 @@
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { TextSyntax } from '../../../model/config/text/comments.ts';
-import { type Finding, type Position, type Problem, sortFindings } from '../../../model/config/validation-problem.ts';
+import {
+  type Position,
+  type Problem,
+  type RawProblem,
+  sortFindings,
+} from '../../../model/config/validation-problem.ts';
 import { describeLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { TextFileError } from '../../read-text-file.ts';
 import type { SourcePosition } from '../definition/playbook.ts';
@@ -23,7 +28,7 @@ export interface SourceFile {
   readonly path: string;
   /** The path to show in messages, based on the path that the user gave. */
   readonly file: string;
-  readonly findings: Finding[];
+  readonly findings: RawProblem[];
   readonly context: ParseContext;
   /** The chain of files that included this one, used to detect include cycles. */
   readonly includeChain: readonly string[];
@@ -104,7 +109,7 @@ function findExceededLimit({ sources, characters }: ParseContext, depth: number)
   return characters > totalCharacters ? describeLimit(totalCharacters, 'characters in all its files') : null;
 }
 
-export function addVaultHint(finding: Finding): Finding {
+export function addVaultHint(finding: RawProblem): RawProblem {
   if (!finding.message.includes('ansible-vault')) return finding;
   return { ...finding, message: `content encrypted by ansible-vault is not supported; ${REAL_ANSIBLE_HINT}` };
 }

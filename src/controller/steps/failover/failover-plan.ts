@@ -3,11 +3,11 @@
 import type { Config } from '../../../model/config/config.ts';
 import { canRelayConnections } from '../../../model/config/listeners.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import type { Finding } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import type { DirectorView } from '../../../model/status/director-view.ts';
 import { isRead, isUnread } from '../../../model/status/director-view.ts';
 import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import { formatInstanceNames } from '../../judge/verify/path-finding.ts';
 import type { Verification } from '../../judge/verify/state-verification.ts';
@@ -57,7 +57,7 @@ export class UnfitTargetError extends FailoverRefusedError {
 
   constructor(
     { instances, from, to }: Pick<FailoverMove, 'instances' | 'from' | 'to'>,
-    objections: readonly VerificationFinding[],
+    objections: readonly Finding[],
   ) {
     const causes = objections.slice(0, MAX_QUOTED_OBJECTIONS).map(({ message }) => message);
     super(

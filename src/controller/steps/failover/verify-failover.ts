@@ -1,7 +1,7 @@
 /** The verification before and after a planned failover. */
 
+import type { VerificationReport } from '../../../model/finding.ts';
 import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
-import type { VerificationReport } from '../../../model/status/verification.ts';
 import { findTargetObjections, listMovingServices } from '../../judge/verify/target-objections.ts';
 import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import type { FailoverMove } from './failover-move.ts';

@@ -100,7 +100,7 @@ export async function convergeHost(run: Run, host: HostRun, wanted: DesiredHost,
   try {
     if (!(await runSteps(run, host, []))) return false;
     const [conflict] = findShareConflicts(wanted, host.facts);
-    if (conflict !== undefined) return failHost(run, host, createHostFailure(wanted.host, conflict));
+    if (conflict !== undefined) return failHost(run, host, createHostFailure(wanted.host, conflict.message));
     return await applyChanges(run, host, wanted, action);
   } finally {
     await lock.release();

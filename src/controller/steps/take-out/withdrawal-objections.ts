@@ -4,18 +4,17 @@ import { getFamily } from '../../../model/address.ts';
 import { listAnnouncedVips } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
 import type { AnnouncementConfig, BgpConfig } from '../../../model/config/schema/bgp.ts';
+import { type Finding, grade } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { collectAnnouncedVips, formatTooFewDirectors, listLeasedVips } from '../../../model/status/announcements.ts';
 import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
-import { concernsAnnouncement } from '../../judge/verify/state-finding.ts';
 
 /** Lists the reasons against the withdrawal of a director that stays in the topology. */
 export function findTemporaryWithdrawalObjections(
   { bgp }: Config,
   leaving: AgentState,
   views: readonly DirectorView[],
-  findings?: readonly VerificationFinding[],
+  findings?: readonly Finding[],
 ): string[] {
   const listed = new Set<string>(listAnnouncedVips({ bgp }));
   const unlisted = listLeasedVips(leaving).find((vip) => !listed.has(vip));
@@ -37,7 +36,7 @@ export function findWithdrawalObjections(
   { bgp }: Pick<Config, 'bgp'>,
   leaving: AgentState,
   views: readonly DirectorView[],
-  findings: readonly VerificationFinding[] = [],
+  findings: readonly Finding[] = [],
 ): string[] {
   if (bgp === undefined) return [];
   const isManaged = bgp.daemon === 'bird';
@@ -64,13 +63,13 @@ export function findWithdrawalObjections(
   return [...new Set(objections)];
 }
 
-function isFault(finding: VerificationFinding): boolean {
-  return finding.severity === 'failure' && finding.instance === null && !concernsAnnouncement(finding);
+function isFault(finding: Finding): boolean {
+  return finding.instance === null && grade(finding, 'takeover') === 'stop';
 }
 
 /** Returns one fault of each other director. A fault that the leaving director has too does not get worse. */
-function findNewFaults(findings: readonly VerificationFinding[], leaving: string): Map<string, VerificationFinding> {
-  const toKey = ({ code, service, realserver }: VerificationFinding): string => `${code} ${service} ${realserver}`;
+function findNewFaults(findings: readonly Finding[], leaving: string): Map<string, Finding> {
+  const toKey = ({ code, service, realserver }: Finding): string => `${code} ${service} ${realserver}`;
   const faults = findings.filter(isFault);
   const shared = new Set(faults.filter(({ director }) => director === leaving).map(toKey));
   return new Map(

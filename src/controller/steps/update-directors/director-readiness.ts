@@ -1,14 +1,13 @@
 /** Decides whether an updated director is ready, so that the apply can continue with the next one. */
 
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
+import { type Finding, hasCode } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { formatUndoneTrial } from '../../../model/status/trial.ts';
-import type { VerificationFinding } from '../../../model/status/verification.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
 import { verifyTable } from '../../judge/verify/service-state.ts';
-import { hasCode } from '../../judge/verify/state-finding.ts';
 import { ALLOW_VRRP_HINT, verifyMember } from '../../judge/verify/vrrp-state.ts';
 import { listJoiningInstances } from './join-instances.ts';
 import { findUndoneTrial } from './trials.ts';
@@ -163,7 +162,7 @@ export function listFaultyInstances(agent: AgentFacts | null): string[] {
 }
 
 /** The apply puts the host name before every message itself. */
-function omitHost({ director, message }: VerificationFinding): string {
+function omitHost({ director, message }: Finding): string {
   return message.replace(`${director} `, '');
 }
 

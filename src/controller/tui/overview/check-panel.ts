@@ -66,7 +66,7 @@ function listErrors(results: readonly Result[], row: TableRow, { cluster, symbol
   if (errors.length > 0) return errors;
   const event = cluster.events.findLast((candidate) => isCheckFailure(candidate, row));
   if (event !== undefined) {
-    const error = event.message.replace(/^(.*?) is down for .*? failed: /s, '$1: ');
+    const error = 'error' in event.fields ? `${event.fields['realserver']}: ${event.fields['error']}` : event.message;
     return [{ text: `last error at ${formatEventTime(event.at, getClusterTime(cluster))}, ${error}`, tone: 'plain' }];
   }
   const isKnown = results.some(({ isStale }) => !isStale);

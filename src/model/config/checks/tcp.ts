@@ -11,7 +11,7 @@ import { secret } from '../parser/secrets-and-commands.ts';
 import { readBoolean, readInteger } from '../parser/spellings.ts';
 import { createNodeError, type Raw } from '../parser/yaml-node-tree.ts';
 import { isSecretReference, type SecretSource } from '../secret-source.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 import { checkRecord, defineCheck } from './check-kind.ts';
 import { hex, hexSchema, payload, selectByNotation } from './payload.ts';
 import { tlsKeys, tlsOptions } from './tls.ts';
@@ -144,7 +144,7 @@ export function formatBytes(bytes: Bytes): string {
   return typeof bytes === 'string' ? JSON.stringify(bytes) : `0x${bytes.hex}`;
 }
 
-function findIneffectiveKeys(raw: Raw, usesTls: boolean): Finding[] {
+function findIneffectiveKeys(raw: Raw, usesTls: boolean): RawProblem[] {
   if (raw.kind !== 'map') return [];
   return [...raw.entries].flatMap(([key, node]) => {
     if (key === 'send' && !raw.entries.has('expect'))

@@ -2,7 +2,7 @@
 
 import { createNodeError, type Raw, type RawMap } from '../parser/yaml-node-tree.ts';
 import { EXTENSION_KEY } from '../schema/include.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 
 /** The sections whose keys are names that the user chooses. Each file may add entries to them. */
 const NAMED_SECTIONS = ['directors', 'realservers', 'groups', 'scripts', 'vrrp', 'sync_groups', 'dns', 'services'];
@@ -21,7 +21,7 @@ export function mergeTopologyFiles(
   main: RawMap,
   roots: readonly RawMap[],
   mainName: string,
-  findings: Finding[],
+  findings: RawProblem[],
 ): RawMap {
   const reportDuplicate = (first: Raw, second: Raw): void => {
     const { file = mainName, line, column } = first.keyPosition ?? first.position;

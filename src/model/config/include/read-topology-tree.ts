@@ -8,7 +8,7 @@ import { YamlSizeGuard } from '../parser/yaml-size.ts';
 import { includePattern } from '../schema/include.ts';
 import { warnOfPastedCharacters } from '../text/pasted-characters.ts';
 import { TopologyOutline } from '../topology-outline.ts';
-import { createErrorAt, type Finding, findPosition, type Position } from '../validation-problem.ts';
+import { createErrorAt, findPosition, type Position, type RawProblem } from '../validation-problem.ts';
 import { mergeTopologyFiles, omitExtensionKeys } from './merge-files.ts';
 
 export interface FileProblem {
@@ -29,7 +29,7 @@ export interface IncludedFiles {
 export interface TopologyTree {
   /** The merged tree without `include` and `x-` keys, or null if the files have errors. */
   readonly root: Raw | null;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly RawProblem[];
   readonly hasIncludes: boolean;
 }
 
@@ -51,7 +51,7 @@ class TreeReader {
   readonly #files: IncludedFiles | undefined;
   readonly #guard = new YamlSizeGuard();
   readonly #outline = new TopologyOutline();
-  readonly #findings: Finding[] = [];
+  readonly #findings: RawProblem[] = [];
   readonly #roots: RawMap[] = [];
   /** The identities of the files that were read. A file that two patterns match is included once. */
   readonly #seen = new Set<string>();
@@ -96,7 +96,7 @@ class TreeReader {
     return findings.length > 0 ? null : root;
   }
 
-  #report(finding: Finding, file: string | undefined): void {
+  #report(finding: RawProblem, file: string | undefined): void {
     this.#findings.push(file === undefined ? finding : { ...finding, file });
   }
 

@@ -1,7 +1,7 @@
 /** Adds our key to an error about a word of keepalived or HAProxy, and a correct example to an error about a shape. */
 
 import { mapKeyPaths } from '../explain-keys.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 import { listRows, splitWords } from './keyword-row.ts';
 import { CHECK_KEYWORDS, HAPROXY_WORDS, SHARED_CHECK_KEYWORDS, TOPOLOGY_KEYWORDS } from './keyword-table.ts';
 
@@ -42,12 +42,12 @@ const normalize = (word: string): string =>
     .replace(/^option /, '');
 
 /** Returns the findings without their hints. Each example is shown only with the first error that it is for. */
-export function explainFindings(findings: readonly Finding[]): Finding[] {
+export function explainFindings(findings: readonly RawProblem[]): RawProblem[] {
   const hasWords = findings.some(({ hint }) => hint?.words !== undefined);
   const byWord = Map.groupBy(hasWords ? listTranslations() : [], ({ word }) => normalize(word));
   const shown = new Set<string>();
   const meant = new Set<string>();
-  const explained = findings.map(({ hint = {}, ...finding }): Finding => {
+  const explained = findings.map(({ hint = {}, ...finding }): RawProblem => {
     const candidates = (hint.words ?? []).flatMap((word) => byWord.get(normalize(word)) ?? []);
     const translated = translateFinding(finding, candidates, hint.knownKeys);
     if (translated !== undefined) meant.add(translated.meant);
@@ -66,10 +66,10 @@ const describePlace = (path: string): string => (path === '' ? ' at the top leve
 
 /** Chooses the key that is nearest to the place of the error. `meant` is its path. */
 function translateFinding(
-  finding: Finding,
+  finding: RawProblem,
   candidates: readonly Translation[],
   knownKeys: readonly string[] | undefined,
-): { readonly finding: Finding; readonly meant: string } | undefined {
+): { readonly finding: RawProblem; readonly meant: string } | undefined {
   const isKey = knownKeys !== undefined;
   const written = finding.path.split('.').slice(0, isKey ? -1 : undefined);
   const place = written.map((step) => step.replace(/\[\d+\]$/, ''));
@@ -96,11 +96,11 @@ function translateFinding(
 }
 
 function describeTranslation(
-  finding: Finding,
+  finding: RawProblem,
   { program, word, steps, value }: Translation,
   isKey: boolean,
   where: string,
-): Finding {
+): RawProblem {
   const key = steps.at(-1);
   const origin = key === word ? '' : `${isKey ? ', which' : `; \`${word}\``} is a word of ${program}`;
   const isEntry = where !== '' && steps.at(-2) === 'realservers';

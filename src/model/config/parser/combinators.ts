@@ -7,7 +7,7 @@
 
 import * as z from 'zod/mini';
 import { nonEmptyList } from '../field-schemas.ts';
-import { createErrorAt, type Finding } from '../validation-problem.ts';
+import { createErrorAt, type RawProblem } from '../validation-problem.ts';
 import { createNodeError, describeNode, type Raw, type RawMap } from './yaml-node-tree.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -32,7 +32,7 @@ export interface ValueParser<out T> {
     readonly parser: ValueParser<unknown>;
   }[];
   /** Parses a YAML value. If the value is invalid, adds an error to `findings` and returns undefined. */
-  parse(raw: Raw, findings: Finding[]): T | undefined;
+  parse(raw: Raw, findings: RawProblem[]): T | undefined;
 }
 
 export type Parsed<S> = S extends ValueParser<infer T> ? T : never;
@@ -55,7 +55,7 @@ export interface Field<out T> {
 }
 
 /** The error does not name the key, because YAML reads `{ pass:1111 }` and `{ pass: ab,cd }` as keys without a value. */
-export function findKeyWithoutValue(parent: RawMap, child: Raw): Finding | undefined {
+export function findKeyWithoutValue(parent: RawMap, child: Raw): RawProblem | undefined {
   if (child.position !== child.keyPosition) return undefined;
   const message = 'this entry has no value; write a space after the colon, and put a value with a comma in quotes';
   return createErrorAt(child.position, message, parent.path);
@@ -70,7 +70,7 @@ export function withSchema<T>(parser: ValueParser<T>, schema: z.ZodMiniType): Va
 export function reportMismatch(
   raw: Raw,
   expected: string,
-  findings: Finding[],
+  findings: RawProblem[],
   suggestion: string | null = null,
 ): undefined {
   const hint = raw.kind === 'scalar' ? { words: [raw.source] } : { isShape: true };
@@ -78,7 +78,7 @@ export function reportMismatch(
 }
 
 /** Reports that the value is not the mapping or the list that is expected. */
-export function reportShape(raw: Raw, expected: string, findings: Finding[]): undefined {
+export function reportShape(raw: Raw, expected: string, findings: RawProblem[]): undefined {
   findings.push({
     ...createNodeError(raw, `${describeNode(raw)} is not valid here`, expected),
     hint: { isShape: true },

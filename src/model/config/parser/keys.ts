@@ -6,7 +6,7 @@
 import * as z from 'zod/mini';
 import { toCanonicalJson } from '../canonical-json.ts';
 import { addedLater } from '../field-schemas.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 import type { Field, ValueParser } from './combinators.ts';
 import type { Raw } from './yaml-node-tree.ts';
 
@@ -88,7 +88,7 @@ export function defaulted<T, Yaml extends string>(
   reason: string,
   example: string,
 ): Key<T, Yaml extends `${infer Flag extends boolean}` ? Flag : Yaml> {
-  const findings: Finding[] = [];
+  const findings: RawProblem[] = [];
   const value = parser.parse(readDefault(yaml), findings);
   if (value === undefined || findings.length > 0)
     throw new Error(`schema bug: the default '${yaml}' is not valid for its own key`);

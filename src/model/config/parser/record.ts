@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import type { Infer } from '../field-schemas.ts';
 import { suggestName } from '../suggest-name.ts';
-import { createErrorAt, type Finding } from '../validation-problem.ts';
+import { createErrorAt, type RawProblem } from '../validation-problem.ts';
 import {
   alternatives,
   type Field,
@@ -46,7 +46,7 @@ export function record<K extends Keys>(expected: string, keys: K, ignored?: RegE
   const json = { ...buildRecordSchema(keys), ...(ignored && { patternProperties: { [ignored.source]: {} } }) };
   return { expected, json, children, parse, keys, ...derivePlainKeys(keys) };
 
-  function parse(raw: Raw, findings: Finding[]): ParsedRecord<K> | undefined {
+  function parse(raw: Raw, findings: RawProblem[]): ParsedRecord<K> | undefined {
     if (raw.kind !== 'map') return reportShape(raw, expected, findings);
     const misspelt = new Set<string | null>();
     for (const [key, child] of raw.entries) {
@@ -159,7 +159,7 @@ export function requiredUnless<K extends Keys>(
   };
 }
 
-function parseField(parent: RawMap, key: string, field: Field<unknown>, findings: Finding[]): unknown {
+function parseField(parent: RawMap, key: string, field: Field<unknown>, findings: RawProblem[]): unknown {
   const child = parent.entries.get(key);
   if (child === undefined) {
     if (field.presence === 'required') findings.push(createMissingKeyError(parent, key, field));
@@ -191,7 +191,7 @@ function describeField(field: Field<unknown>): string {
   return field.defaultText === null ? field.meaning : `${field.meaning} Default: ${field.defaultText}.`;
 }
 
-function createUnknownKeyError(parent: RawMap, key: string, child: Raw, fields: Keys): Finding {
+function createUnknownKeyError(parent: RawMap, key: string, child: Raw, fields: Keys): RawProblem {
   const names = Object.keys(fields);
   const expected = names.length === 1 ? `${names[0]}` : `one of ${names.join(', ')}`;
   const error =
@@ -200,7 +200,7 @@ function createUnknownKeyError(parent: RawMap, key: string, child: Raw, fields: 
   return { ...error, expected, suggestion: suggestName(key, names), hint: { words: [key], knownKeys: names } };
 }
 
-function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>): Finding {
+function createMissingKeyError(parent: Raw, key: string, field: Field<unknown>): RawProblem {
   const path = parent.path === '' ? key : `${parent.path}.${key}`;
   return {
     ...(parent.keyPosition ?? parent.position),

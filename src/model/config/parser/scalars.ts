@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 import { DURATION_PATTERN, formatDuration, parseDuration } from '../duration.ts';
 import { durationSchema, nameSchema, integer as storedInteger } from '../field-schemas.ts';
 import { suggestName } from '../suggest-name.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 import { type Json, reportMismatch, type ValueParser, withSchema } from './combinators.ts';
 import {
   buildAnyCasePattern,
@@ -32,7 +32,7 @@ export function scalar<T>(
     expected,
     json,
     children: [],
-    parse(raw: Raw, findings: Finding[]): T | undefined {
+    parse(raw: Raw, findings: RawProblem[]): T | undefined {
       if (raw.kind !== 'scalar' || raw.value === null) return reportMismatch(raw, expected, findings);
       const value = read(raw);
       if (value === undefined) return reportMismatch(raw, expected, findings);

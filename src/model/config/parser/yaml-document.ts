@@ -18,7 +18,7 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { INPUT_LIMITS } from '../../input-limits.ts';
-import { createErrorAt, type Finding, findPosition, type Position } from '../validation-problem.ts';
+import { createErrorAt, findPosition, type Position, type RawProblem } from '../validation-problem.ts';
 import type { Raw, RawTag } from './yaml-node-tree.ts';
 import { TOO_DEEP, TOO_MANY_VALUES, YamlSizeGuard } from './yaml-size.ts';
 import { explainSyntaxErrors, findEarlyErrors, toSyntaxFinding, VAULT_MESSAGE } from './yaml-syntax-errors.ts';
@@ -47,7 +47,7 @@ export interface YamlPart {
 export interface YamlDocument {
   /** null if the text has a syntax error or no content. There may be findings even if the root is not null. */
   readonly root: Raw | null;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly RawProblem[];
   readonly isEmpty?: true;
 }
 
@@ -55,7 +55,7 @@ interface ParseState extends YamlPart {
   readonly dialect: YamlDialect;
   readonly lines: LineCounter;
   readonly anchors: ReadonlyMap<string, readonly Node[]>;
-  readonly findings: Finding[];
+  readonly findings: RawProblem[];
   /**
    * The anchored nodes that are currently being expanded. If an alias refers to one of these nodes, the document has a
    * cycle.
@@ -88,7 +88,7 @@ export function parseYamlDocument(text: string, dialect: YamlDialect = 'core', p
 const START: Position = { line: 1, column: 1 };
 const MAX_REPORTED_TAGS = 100;
 
-function refuse(finding: Finding): YamlDocument {
+function refuse(finding: RawProblem): YamlDocument {
   return { root: null, findings: [finding] };
 }
 

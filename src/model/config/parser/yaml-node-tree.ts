@@ -2,7 +2,7 @@
  * A YAML document as a plain tree in which every value records its source position. Aliases and merge keys are already
  * resolved, so consumers need no knowledge of YAML.
  */
-import type { Finding, Position } from '../validation-problem.ts';
+import type { Position, RawProblem } from '../validation-problem.ts';
 
 /** Ansible's tags for an encrypted value and for a value that is not a template. */
 export type RawTag = 'vault' | 'unsafe';
@@ -73,7 +73,7 @@ export function createNodeError(
   message: string,
   expected: string | null,
   suggestion: string | null = null,
-): Finding {
+): RawProblem {
   return { ...raw.position, path: raw.path, message, expected, suggestion, severity: 'error' };
 }
 

@@ -2,7 +2,7 @@
 
 import { parseDocument, type YAMLError } from 'yaml';
 import { describeCharacter, findStraySpace } from '../text/pasted-characters.ts';
-import { createErrorAt, type Finding, findPosition } from '../validation-problem.ts';
+import { createErrorAt, findPosition, type RawProblem } from '../validation-problem.ts';
 
 export const VAULT_MESSAGE =
   'content encrypted by ansible-vault is not supported; decrypt it into a file that only you can read';
@@ -24,7 +24,7 @@ const MARKDOWN_FENCE = /^\s*(?:```|~~~)|\n(?:```|~~~)/;
  * Explains why the text is not YAML. Only the first error is reported, because the parser misreads what follows it.
  * @param errors - at least one error
  */
-export function explainSyntaxErrors(text: string, errors: readonly YAMLError[]): Finding {
+export function explainSyntaxErrors(text: string, errors: readonly YAMLError[]): RawProblem {
   const fence = MARKDOWN_FENCE.exec(text);
   if (fence !== null) {
     const message = `this line is a Markdown code fence (${fence[0].trim()}); remove the fences and any text around them`;
@@ -44,7 +44,7 @@ export function explainSyntaxErrors(text: string, errors: readonly YAMLError[]):
   return createErrorAt(position, `${describeCharacter(text, space)} is not a space in YAML; replace it with a space`);
 }
 
-export function toSyntaxFinding(text: string, error: YAMLError): Finding {
+export function toSyntaxFinding(text: string, error: YAMLError): RawProblem {
   // The library puts text from the file after a colon.
   const summary = MESSAGES[error.code] ?? `YAML: ${error.message.split(/\n|: (?=\S)(?!indicator)/)[0]}`;
   const isVault = error.code === 'TAG_RESOLVE_FAILED' && /!vault(?:-encrypted)?$/.test(error.message);

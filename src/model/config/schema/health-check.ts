@@ -10,7 +10,7 @@ import { overlay, type ParsedRecord } from '../parser/record.ts';
 import { buildKeywordSchema } from '../parser/spellings.ts';
 import { createNodeError, type Raw } from '../parser/yaml-node-tree.ts';
 import { suggestName } from '../suggest-name.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 
 export type RawCheck = { readonly kind: KindName } & ParsedRecord<typeof sharedCheckKeys> & {
     readonly tcp?: number | true;
@@ -23,7 +23,7 @@ const BARE_KINDS = KINDS.filter((kind) => CHECK_KINDS[kind].isBare)
   .sort((a, b) => a.length - b.length);
 const EXPECTED = `a check: { KIND: argument, … }, where KIND is one of ${KINDS.join(', ')}; or just one of the words ${BARE_KINDS.join(', ')}`;
 
-function parseCheck(raw: Raw, findings: Finding[]): RawCheck | undefined {
+function parseCheck(raw: Raw, findings: RawProblem[]): RawCheck | undefined {
   if (raw.kind === 'list') return reportMismatch(raw, EXPECTED, findings);
   if (raw.kind === 'scalar') return parseBare(raw, findings);
   const found = KINDS.filter((kind) => raw.entries.has(kind));
@@ -52,7 +52,7 @@ function parseCheck(raw: Raw, findings: Finding[]): RawCheck | undefined {
   return value === undefined ? undefined : ({ kind, ...value } as unknown as RawCheck);
 }
 
-function parseBare(raw: Raw, findings: Finding[]): RawCheck | undefined {
+function parseBare(raw: Raw, findings: RawProblem[]): RawCheck | undefined {
   const word = raw.kind === 'scalar' ? raw.source : '';
   const kind = BARE_KINDS.find((candidate) => candidate === word.toLowerCase());
   if (kind === undefined) return reportMismatch(raw, EXPECTED, findings, suggestName(word, BARE_KINDS));

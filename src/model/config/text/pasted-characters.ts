@@ -1,6 +1,6 @@
 /** Handles the characters that web pages and word processors put in the place of spaces and quotes. */
 
-import { createErrorAt, type Finding, findPosition } from '../validation-problem.ts';
+import { createErrorAt, findPosition, type RawProblem } from '../validation-problem.ts';
 import { lexYaml } from './yaml-tokens.ts';
 
 /** The no-break space and the other spaces of Unicode. YAML treats them like letters. */
@@ -45,7 +45,7 @@ function formatCodePoint(character: string): string {
 }
 
 /** Warns of the first special space, zero-width character and typographic quotes that are part of a value. */
-export function warnOfPastedCharacters(text: string): Finding[] {
+export function warnOfPastedCharacters(text: string): RawProblem[] {
   const [space, hidden] = [findStraySpace(text), findZeroWidthCharacter(text)];
   const warnings = [
     [hidden, `${describeCharacter(text, hidden)} is invisible, and is read as part of a value; remove it`],

@@ -6,7 +6,7 @@
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
 import { PER_DIRECTOR_KEYS } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
-import { type Finding, sortFindings } from '../validation-problem.ts';
+import { type RawProblem, sortFindings } from '../validation-problem.ts';
 
 interface Reference {
   /**
@@ -44,7 +44,7 @@ const REFERENCES: readonly Reference[] = [
 ];
 
 /** Reports undefined names, and groups that have the same name as a realserver. */
-export function findNameErrors(root: Raw): Finding[] {
+export function findNameErrors(root: Raw): RawProblem[] {
   const unknown = REFERENCES.filter(({ sections }) => !sections.some((section) => isMisspelt(section, root))).flatMap(
     (reference) => {
       const known = new Set(reference.sections.flatMap((section) => listSectionNames(root, section)));
@@ -72,7 +72,7 @@ function findNodesAt(raw: Raw, path: readonly string[]): Raw[] {
   return children.flatMap((child) => findNodesAt(child, rest));
 }
 
-function checkReference(raw: Raw, { keys }: Reference, known: ReadonlySet<string>, report: NameReporter): Finding[] {
+function checkReference(raw: Raw, { keys }: Reference, known: ReadonlySet<string>, report: NameReporter): RawProblem[] {
   if (keys !== undefined) {
     const entries = raw.kind === 'map' ? [...raw.entries] : [];
     return entries
@@ -87,7 +87,7 @@ function checkReference(raw: Raw, { keys }: Reference, known: ReadonlySet<string
   });
 }
 
-type NameReporter = (raw: Raw, name: string) => Finding;
+type NameReporter = (raw: Raw, name: string) => RawProblem;
 
 const MAX_LISTED_NAMES = 30;
 /** A suggestion compares the name with every known name, which takes minutes for thousands of both. */
@@ -105,7 +105,7 @@ function createNameReporter(noun: string, known: ReadonlySet<string>): NameRepor
   };
 }
 
-function findGroupNameConflicts(root: Raw): Finding[] {
+function findGroupNameConflicts(root: Raw): RawProblem[] {
   const realservers = new Set(listSectionNames(root, 'realservers'));
   return listSectionNames(root, 'groups')
     .filter((group) => realservers.has(group))

@@ -1,7 +1,7 @@
 /** Runs the validation rules, which find settings that are well-formed but conflict or cannot work. */
 
 import type { ProblemReporter } from '../problem-reporter.ts';
-import type { Finding } from '../validation-problem.ts';
+import type { RawProblem } from '../validation-problem.ts';
 import { FAMILY_RULES } from './address-family-rules.ts';
 import { ADDRESS_RULES } from './address-rules.ts';
 import { ALERT_RULES } from './alert-rules.ts';
@@ -55,8 +55,8 @@ const RULES: readonly Rule[] = [
 
 /** The problems that were found before the validation rules run: invalid values and undefined names. */
 export interface EarlierFindings {
-  readonly values: readonly Finding[];
-  readonly names: readonly Finding[];
+  readonly values: readonly RawProblem[];
+  readonly names: readonly RawProblem[];
 }
 
 export function runValidationRules(context: RuleContext, earlier: EarlierFindings): void {
@@ -72,7 +72,7 @@ export function runValidationRules(context: RuleContext, earlier: EarlierFinding
  * Returns the parts of the topology, as key paths, that later validation rules cannot rely on because of this error.
  * For a misspelled section such as `servces`, the result also includes the intended section `services`.
  */
-function listInvalidPaths({ path, suggestion }: Finding): string[][] {
+function listInvalidPaths({ path, suggestion }: RawProblem): string[][] {
   const steps = path.split(/[.[]/);
   return steps.length === 1 && suggestion !== null ? [steps, [suggestion]] : [steps];
 }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { listBfdPortWarnings, renewBfdPort } from '../../../../src/controller/host/operations/bfd-port.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { CONTEXT, freshFacts } from './host-facts-fixture.ts';
 
@@ -23,5 +24,5 @@ it.each([
   const facts = freshFacts({ routingDaemon: { bfdPorts: [port] }, agent: { state: { bgp: { sessions } } } });
   const desired = { ...LB1, sysctls: { [KEY]: range } };
   expect('commands' in renewBfdPort.decide(desired, facts, CONTEXT)).toBe(restarts);
-  expect(listBfdPortWarnings(desired, facts).join()).toMatch(warning);
+  expect(messagesOf(listBfdPortWarnings(desired, facts)).join()).toMatch(warning);
 });

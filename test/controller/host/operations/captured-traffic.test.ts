@@ -3,6 +3,7 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/compu
 import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
 import { findCapture } from '../../../../src/controller/host/operations/captured-traffic.ts';
 import { listPathWarnings } from '../../../../src/controller/judge/plan/path-warnings.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';
 
@@ -33,7 +34,7 @@ it.each([
 
 it.each(['dr', 'fwmark'])('the plan of %s.yaml names the rule once', (name) => {
   const [wanted] = buildDesiredHosts(loadExampleTopology(name));
-  expect(listPathWarnings({ target: { wanted }, facts: freshFacts({ natTables }) }, [])).toEqual([
+  expect(messagesOf(listPathWarnings({ target: { wanted }, facts: freshFacts({ natTables }) }, []))).toEqual([
     expect.stringMatching(
       /^a NAT rule takes the requests for 10\.77\.1\.10\d:80 .*iptables-legacy: -A DOCKER ! -i docker0/,
     ),

@@ -1,4 +1,5 @@
 /** Tests the warnings about other software that manages addresses or has created IPVS services. */
+
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { ConflictFacts } from '../../../../src/controller/host/facts/conflicting-services.ts';
@@ -8,6 +9,7 @@ import {
 } from '../../../../src/controller/host/operations/conflict-warnings.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 import { convergedFacts, freshFacts, runningAgent } from './host-facts-fixture.ts';
@@ -19,11 +21,11 @@ const fresh = (rivals: Partial<ConflictFacts>, units = {}) => freshFacts({ rival
 
 describe('conflict warnings', () => {
   it('reports nothing on a dedicated director or on any realserver', () => {
-    expect(listConflictWarnings(lb1!, fresh({}))).toEqual([]);
-    expect(listConflictWarnings(web1!, fresh({ dhcpcd: true }))).toEqual([]);
-    expect(listConflictWarnings(lb1!, freshFacts())).toEqual([]);
+    expect(messagesOf(listConflictWarnings(lb1!, fresh({})))).toEqual([]);
+    expect(messagesOf(listConflictWarnings(web1!, fresh({ dhcpcd: true })))).toEqual([]);
+    expect(messagesOf(listConflictWarnings(lb1!, freshFacts()))).toEqual([]);
     const stopped = { networkd: { eth1: '/etc/systemd/network/eth1.network' }, networkManager: ['eth1'] };
-    expect(listConflictWarnings(lb1!, fresh(stopped))).toEqual([]);
+    expect(messagesOf(listConflictWarnings(lb1!, fresh(stopped)))).toEqual([]);
   });
 
   it.each<[string, Partial<ConflictFacts>, Readonly<Record<string, typeof active>>, string]>([
@@ -49,15 +51,14 @@ describe('conflict warnings', () => {
       'IPVS has services that are not in the topology (tcp 10.9.9.9:99, fwm 6, udp [2001:db8::1]:53 and 1 more). lvsctl does not change them',
     ],
   ])('warns about %s', (_who, rivals, units, expectedText) => {
-    const warnings = listConflictWarnings(lb1!, fresh(rivals, units));
+    const warnings = messagesOf(listConflictWarnings(lb1!, fresh(rivals, units)));
     expect(warnings).toHaveLength(1);
     expect(warnings[0]).toContain(expectedText);
   });
 
   it('advises a failover, because an interface that NetworkManager ignores has no address after a reboot', () => {
-    const [warning] = listConflictWarnings(
-      lb1!,
-      fresh({ networkManager: ['eth1'] }, { 'NetworkManager.service': active }),
+    const [warning] = messagesOf(
+      listConflictWarnings(lb1!, fresh({ networkManager: ['eth1'] }, { 'NetworkManager.service': active })),
     );
     expect(warning).toContain('lvsctl failover');
     expect(warning).not.toContain('unmanaged');
@@ -66,18 +67,22 @@ describe('conflict warnings', () => {
   it('warns about a realserver that does not have its RIP', () => {
     const facts = freshFacts();
     const warn = (address: string) =>
-      listMissingRipWarnings(web1!, {
-        ...facts,
-        network: { ...facts.network, addresses: [{ device: 'eth1', address }] },
-      });
+      messagesOf(
+        listMissingRipWarnings(web1!, {
+          ...facts,
+          network: { ...facts.network, addresses: [{ device: 'eth1', address }] },
+        }),
+      );
     expect(warn('10.77.1.21')).toEqual([]);
     expect(warn('10.77.1.23')).toEqual([expect.stringContaining('does not have the address 10.77.1.21')]);
   });
 
   it('treats services with a reserved fwmark as belonging to a stopped agent', () => {
-    expect(listConflictWarnings(lb1!, fresh({ services: [`fwm ${0x4c56_0000}`, `fwm ${0x4c56_ffff}`] }))).toEqual([]);
+    expect(
+      messagesOf(listConflictWarnings(lb1!, fresh({ services: [`fwm ${0x4c56_0000}`, `fwm ${0x4c56_ffff}`] }))),
+    ).toEqual([]);
     const beyond = fresh({ services: [`fwm ${0x4c57_0000}`] });
-    expect(listConflictWarnings(lb1!, beyond)[0]).toContain(`(fwm ${0x4c57_0000})`);
+    expect(messagesOf(listConflictWarnings(lb1!, beyond))[0]).toContain(`(fwm ${0x4c57_0000})`);
   });
 
   it("uses the running agent's state to identify foreign services", () => {
@@ -99,7 +104,7 @@ describe('conflict warnings', () => {
     const leaving = ['10.77.1.21:98 of tcp 10.9.9.9:98'];
     const state = agentState({ ipvs: { inSync: true, error: null, leaving, services } });
     const facts = { ...convergedFacts(lb1!), agent: runningAgent({ state }), rivals: NONE };
-    expect(listConflictWarnings(lb1!, facts)).toEqual([expect.stringContaining('(tcp 10.9.9.9:99)')]);
+    expect(messagesOf(listConflictWarnings(lb1!, facts))).toEqual([expect.stringContaining('(tcp 10.9.9.9:99)')]);
   });
 
   it('rejects a director that runs keepalived or ldirectord', () => {
@@ -107,7 +112,7 @@ describe('conflict warnings', () => {
       ['keepalived', 'lvsctl migrate lb1'],
       ['ldirectord', 'systemctl disable --now ldirectord'],
     ]) {
-      const problems = checkPreconditions(lb1!, fresh({}, { [`${name}.service`]: active }), 'check');
+      const problems = messagesOf(checkPreconditions(lb1!, fresh({}, { [`${name}.service`]: active }), 'check'));
       expect(problems).toContainEqual(expect.stringContaining(remedy!));
     }
     expect(buildHostQuery(lb1!, null).units.map(({ name }) => name)).toContain('ldirectord.service');

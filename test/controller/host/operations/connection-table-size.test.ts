@@ -6,6 +6,7 @@ import {
   listConnectionTableWarnings,
 } from '../../../../src/controller/host/operations/connection-table-size.ts';
 import { buildDesiredFiles } from '../../../../src/controller/host/operations/managed-files.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';
 
@@ -32,10 +33,10 @@ describe('connection table size', () => {
     [{ bits: 12, builtIn: false }, /2\^12 buckets.*2\^20.*cannot change while ip_vs is loaded.*reboot this one/],
     [{ bits: 12, builtIn: true }, /add ip_vs\.conn_tab_bits=20 to the kernel command line.*reboot this one/],
   ])('causes a warning if the running size differs: %j', (connectionTable, expected) => {
-    expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([
+    expect(messagesOf(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable })))).toEqual([
       expect.stringMatching(expected),
     ]);
-    expect(listConnectionTableWarnings(lb1(null), freshFacts({ connectionTable }))).toEqual([]);
+    expect(messagesOf(listConnectionTableWarnings(lb1(null), freshFacts({ connectionTable })))).toEqual([]);
   });
 
   it.each([
@@ -43,7 +44,7 @@ describe('connection table size', () => {
     { bits: 20, builtIn: true },
     { bits: null, builtIn: false },
   ])('causes no warning if the size matches or the module is not loaded: %j', (connectionTable) => {
-    expect(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable }))).toEqual([]);
+    expect(messagesOf(listConnectionTableWarnings(lb1(20), freshFacts({ connectionTable })))).toEqual([]);
   });
 
   it.each([
@@ -54,7 +55,7 @@ describe('connection table size', () => {
   ])('with %s in the topology and %s on Linux %s, is %s', (wanted, bits, kernel, expected, warnings) => {
     const facts = freshFacts({ connectionTable: { bits, builtIn: false }, system: { ...freshFacts().system, kernel } });
     expect(chooseConnectionTableBits(lb1(wanted), facts)).toBe(expected);
-    expect(listConnectionTableWarnings(lb1(wanted), facts)).toEqual(warnings);
+    expect(messagesOf(listConnectionTableWarnings(lb1(wanted), facts))).toEqual(warnings);
   });
 
   it('is parsed from the module parameter, and initstate identifies a loadable module', () => {

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { executionFact } from '../../../../src/controller/host/facts/execution-policy.ts';
 import { findExecutionProblems } from '../../../../src/controller/host/operations/execution-preconditions.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 
 const DEFAULT_DENY = [
   '%libraries=application/x-sharedlib',
@@ -15,7 +16,7 @@ const DEFAULT_DENY = [
 
 function check(rules: readonly string[], ...more: string[]) {
   const printed = ['mount rw,relatime /', 'enforcing', ...rules.map((rule) => `rule ${rule}`), ...more].join('\n');
-  return findExecutionProblems(executionFact.parse(printed)).join('\n');
+  return messagesOf(findExecutionProblems(executionFact.parse(printed))).join('\n');
 }
 
 it.each([
@@ -43,8 +44,8 @@ it('fapolicyd works if the operator trusts the release', () => {
 });
 
 it('a mount with noexec is a problem', () => {
-  expect(findExecutionProblems(executionFact.parse('mount rw,noexec,relatime /opt\n'))).toEqual([
+  expect(messagesOf(findExecutionProblems(executionFact.parse('mount rw,noexec,relatime /opt\n')))).toEqual([
     expect.stringMatching(/\n +mount -o remount,exec \/opt$/),
   ]);
-  expect(findExecutionProblems(executionFact.parse('mount rw /mnt/noexec\n'))).toEqual([]);
+  expect(messagesOf(findExecutionProblems(executionFact.parse('mount rw /mnt/noexec\n')))).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { FORWARDING_SYSCTLS } from '../../../../src/controller/host/desired/dire
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { findIpv6Problems } from '../../../../src/controller/host/operations/ipv6-preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';
 
@@ -28,14 +29,14 @@ describe('IPv6 preconditions', () => {
   });
 
   it('requires IPv6 to be enabled on lo for an IPv6 VIP', () => {
-    expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '0' } }))).toEqual([]);
-    expect(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '1' } }))).toEqual([
+    expect(messagesOf(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '0' } })))).toEqual([]);
+    expect(messagesOf(findIpv6Problems(web1!, freshFacts({ sysctls: { [ON_LO]: '1' } })))).toEqual([
       'cannot add VIP fd77:1::100: IPv6 is disabled on lo. Set net.ipv6.conf.lo.disable_ipv6 to 0 with sysctl -w, and in the file under /etc/sysctl.d that disables IPv6 at boot.',
     ]);
-    expect(findIpv6Problems(web1!, freshFacts())).toEqual([
+    expect(messagesOf(findIpv6Problems(web1!, freshFacts()))).toEqual([
       'cannot add VIP fd77:1::100: IPv6 is not available in the kernel. Boot without ipv6.disable=1, and let the ipv6 module load at boot.',
     ]);
-    expect(findIpv6Problems(web3!, freshFacts())).toEqual([]);
+    expect(messagesOf(findIpv6Problems(web3!, freshFacts()))).toEqual([]);
   });
 
   it('rejects a default route that would be lost when forwarding is enabled', () => {
@@ -45,15 +46,15 @@ describe('IPv6 preconditions', () => {
       const sysctls = { 'net.ipv6.conf.all.forwarding': '0', 'net.ipv6.conf.eth1.accept_ra': '1' };
       return freshFacts({ sysctls, network: { ...network, ways: { [address('2000::')]: route } }, ...change });
     };
-    expect(findIpv6Problems(lb1!, facts({}))).toEqual([
+    expect(messagesOf(findIpv6Problems(lb1!, facts({})))).toEqual([
       'NAT requires IPv6 forwarding, which would remove the default route on eth1 because it comes from router advertisements. Set `sysctl: { net.ipv6.conf.eth1.accept_ra: 2 }` for this director, or add a static route to its network configuration.',
     ]);
-    expect(findIpv6Problems(lb1!, facts({}, false))).toEqual([]);
+    expect(messagesOf(findIpv6Problems(lb1!, facts({}, false)))).toEqual([]);
     // No problem if forwarding is already on, the kernel does not handle the advertisements, or the topology sets
     // accept_ra=2.
-    expect(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.all.forwarding': '1' } }))).toEqual([]);
-    expect(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.eth1.accept_ra': '0' } }))).toEqual([]);
+    expect(messagesOf(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.all.forwarding': '1' } })))).toEqual([]);
+    expect(messagesOf(findIpv6Problems(lb1!, facts({ sysctls: { 'net.ipv6.conf.eth1.accept_ra': '0' } })))).toEqual([]);
     const overridden = { ...lb1!, sysctls: { ...lb1!.sysctls, 'net.ipv6.conf.eth1.accept_ra': '2' } };
-    expect(findIpv6Problems(overridden, facts({}))).toEqual([]);
+    expect(messagesOf(findIpv6Problems(overridden, facts({})))).toEqual([]);
   });
 });

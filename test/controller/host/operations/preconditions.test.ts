@@ -6,6 +6,7 @@ import { checkPreconditions } from '../../../../src/controller/host/operations/p
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { configuration, instance } from '../../../agent/vrrp/protocol/config-fixtures.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, convergedFacts, runningAgent } from './host-facts-fixture.ts';
 
@@ -46,8 +47,10 @@ describe('preconditions', () => {
     const desired = withRootScript();
     expect(buildHostQuery(desired, null).rootPrograms).toEqual(['/bin/sh', '/opt/check.sh']);
     expect(buildHostQuery(lb1, null).rootPrograms).toEqual([]);
-    expect(checkPreconditions(desired, ready, 'check')).toEqual([]);
-    expect(checkPreconditions(desired, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')).toEqual([
+    expect(messagesOf(checkPreconditions(desired, ready, 'check'))).toEqual([]);
+    expect(
+      messagesOf(checkPreconditions(desired, { ...ready, changeable: { '/opt/check.sh': 'opt' } }, 'check')),
+    ).toEqual([
       "script own would run /opt/check.sh as root, but non-root users can modify 'opt' in its path. Make it owned and writable only by root, or set a different `user`.",
     ]);
   });
@@ -89,13 +92,13 @@ services:
       modules: lb1.modules.map((found) => ({ ...found, name: found.name.replace('wrr', 'twos') })),
     };
     const facts = { ...ready, modules: { ...ready.modules, ip_vs_twos: 'absent' } };
-    expect(checkPreconditions(desired, facts, 'check').join()).toContain(
+    expect(messagesOf(checkPreconditions(desired, facts, 'check')).join()).toContain(
       'ip_vs_twos is missing; choose another scheduler',
     );
   });
 
   it('pass on a suitable host', () => {
-    expect(checkPreconditions(lb1, ready, 'check')).toEqual([]);
+    expect(messagesOf(checkPreconditions(lb1, ready, 'check'))).toEqual([]);
   });
 
   it.each<[string, HostFacts]>([
@@ -138,7 +141,7 @@ services:
       { ...ready, firewall: closed },
     ],
   ])('report a single problem: %s', (expectedText, facts) => {
-    const problems = checkPreconditions(lb1, facts, 'check');
+    const problems = messagesOf(checkPreconditions(lb1, facts, 'check'));
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(expectedText);
     expect(problems[0]).toMatch(/^.*(\.|:(\n {4}iptables .*)+)$/);
@@ -152,19 +155,19 @@ services:
       const more = { device, address: address(text), prefixLength: 64 };
       return { ...ready, network: { ...ready.network, addresses: [...ready.network.addresses, more] } };
     };
-    expect(checkPreconditions(desired, has('eth1', 'fe80::1'), 'check')).toEqual([]);
+    expect(messagesOf(checkPreconditions(desired, has('eth1', 'fe80::1'), 'check'))).toEqual([]);
     for (const facts of [ready, has('eth2', 'fe80::1'), has('eth1', 'fe80::100'), has('eth1', '2001:db8::1')])
-      expect(checkPreconditions(desired, facts, 'check')).toEqual([
+      expect(messagesOf(checkPreconditions(desired, facts, 'check'))).toEqual([
         expect.stringMatching(/^VRRP instance six needs an IPv6 link-local address on eth1, but there is none\. /),
       ]);
   });
 
   it('skip the firewall with `firewall: ignore`', () => {
-    expect(checkPreconditions(lb1, { ...ready, firewall: closed }, 'ignore')).toEqual([]);
+    expect(messagesOf(checkPreconditions(lb1, { ...ready, firewall: closed }, 'ignore'))).toEqual([]);
   });
 
   it('accept glibc 2.28 and later, including 3.0', () => {
     for (const glibc of ['2.28', '2.36', '3.0', null])
-      expect(checkPreconditions(lb1, system({ glibc }), 'check')).toEqual([]);
+      expect(messagesOf(checkPreconditions(lb1, system({ glibc }), 'check'))).toEqual([]);
   });
 });

@@ -1,16 +1,15 @@
 import { expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { checkPrograms } from '../../../../src/controller/host/operations/required-programs.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { freshFacts } from './host-facts-fixture.ts';
 
 function check(topology, host, distribution, missingPrograms, releases = [], absentModules = []) {
   const desired = buildDesiredHosts(loadExampleTopology(topology)).find((candidate) => candidate.host === host);
   const system = { ...freshFacts().system, distribution, missingPrograms };
-  return checkPrograms(
-    desired,
-    freshFacts({ system, agent: { releases }, firewallSupport: { absentModules } }),
-    'abc',
+  return messagesOf(
+    checkPrograms(desired, freshFacts({ system, agent: { releases }, firewallSupport: { absentModules } }), 'abc'),
   ).join();
 }
 

@@ -8,6 +8,7 @@ import {
   listSysctlFileWarnings,
 } from '../../../../src/controller/host/operations/sysctl-conflicts.ts';
 import { restoreSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { agentState } from '../facts/agent-state-fixture.ts';
 import { CONTEXT, freshFacts, runningAgent } from './host-facts-fixture.ts';
 
@@ -17,7 +18,8 @@ const director = {
   director: { virtualSysctls: {} },
   sysctls: { 'net.ipv4.ip_forward': '1', 'net.ipv4.conf.eth1/5.arp_ignore': '1' },
 };
-const warn = (sysctlFiles, desired = director) => listSysctlFileWarnings(desired, freshFacts({ sysctlFiles }));
+const warn = (sysctlFiles, desired = director) =>
+  messagesOf(listSysctlFileWarnings(desired, freshFacts({ sysctlFiles })));
 const findFiles = (sysctlFiles) => warn(sysctlFiles).map((warning) => warning.split(' ')[0]);
 
 describe('a file that conflicts with a sysctl', () => {

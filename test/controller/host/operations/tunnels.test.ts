@@ -1,4 +1,5 @@
 /** Tests the commands that add and remove realserver tunnels. */
+
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { type DesiredHost, EMPTY_REALSERVER_NETWORK } from '../../../../src/controller/host/desired/desired-host.ts';
@@ -9,6 +10,7 @@ import { buildAddOnlyState } from '../../../../src/controller/host/operations/re
 import { addTunnels, removesTunnel, removeTunnels } from '../../../../src/controller/host/operations/tunnels.ts';
 import { renderForDisplay } from '../../../../src/controller/transport/shell/render-command.ts';
 import type { ServiceConfig } from '../../../../src/model/config/virtual-service.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, CONTEXT, convergedFacts, freshFacts } from './host-facts-fixture.ts';
 
@@ -103,7 +105,7 @@ describe('tunnels', () => {
 
 describe('kernel version check', () => {
   const needs = [{ what: 'service web uses a gre tunnel', atLeast: [5, 3] }] as const;
-  const problems = (kernel: string) => checkKernelVersion(needs, { ...freshFacts().system, kernel });
+  const problems = (kernel: string) => messagesOf(checkKernelVersion(needs, { ...freshFacts().system, kernel }));
 
   it.each(['5.3.0', '5.10.0-28-amd64', '6.1.176', '10.0', ''])('accepts %j', (kernel) => {
     expect(problems(kernel)).toEqual([]);

@@ -1,4 +1,5 @@
 /** Tests what a plan does for the commands of a director: its preconditions, its sysctl and lvs-unconfined.service. */
+
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
@@ -14,6 +15,7 @@ import {
 import { planHostChanges } from '../../../../src/controller/host/operations/host-changes.ts';
 import { buildDesiredFiles } from '../../../../src/controller/host/operations/managed-files.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { CONTEXT, freshFacts } from './host-facts-fixture.ts';
 
 function buildDirector(notify: string): DesiredHost {
@@ -69,8 +71,8 @@ describe('the preconditions of a command', () => {
     const missingForCommands = missingRequirementsFact.parse(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
     const facts = freshFacts({ missingForCommands, changeable });
     return [
-      ...listCommandWarnings(buildDirector(notify), facts),
-      ...commands.flatMap((command) => findCommandProblems(command, facts)),
+      ...messagesOf(listCommandWarnings(buildDirector(notify), facts)),
+      ...commands.flatMap((command) => messagesOf(findCommandProblems(command, facts))),
     ];
   }
 

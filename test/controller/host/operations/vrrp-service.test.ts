@@ -5,6 +5,7 @@ import {
   findVrrpRestartReason,
   listVrrpUnitWarnings,
 } from '../../../../src/controller/host/operations/vrrp-service.ts';
+import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { agentState, instanceState } from '../facts/agent-state-fixture.ts';
 import { CONTEXT, convergedFacts, runningAgent } from './host-facts-fixture.ts';
@@ -33,7 +34,7 @@ function decide({
   };
   return {
     verb: findVrrpRestartReason(desired, facts, CONTEXT)?.verb ?? null,
-    warnings: listVrrpUnitWarnings(desired, facts, CONTEXT),
+    warnings: messagesOf(listVrrpUnitWarnings(desired, facts, CONTEXT)),
   };
 }
 

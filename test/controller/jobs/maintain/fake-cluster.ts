@@ -9,8 +9,8 @@ import { maintain } from '../../../../src/controller/jobs/maintain/rolling-maint
 import type { DirectorAgent } from '../../../../src/controller/reach/director-agent.ts';
 import type { PollClock } from '../../../../src/controller/reach/poll-clock.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
+import type { Finding } from '../../../../src/model/finding.ts';
 import type { AgentState, OverrideState } from '../../../../src/model/status/agent-state.ts';
-import type { VerificationFinding } from '../../../../src/model/status/verification.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { buildDrainState } from '../../steps/drain/drain-state.ts';
@@ -151,7 +151,7 @@ export class FakeMaintenanceCluster {
     agents: () => new Map(['lb1', 'lb2'].map((name) => [name, this.createAgent(name)])),
   };
 
-  private findFaults(key: string): VerificationFinding[] {
+  private findFaults(key: string): Finding[] {
     const message = this.faults.get(key);
     const subject = { director: null, instance: null, service: null, realserver: null };
     return message === undefined

@@ -2,6 +2,7 @@
  * Injects one fault at a time into a healthy cluster. The diagnosis must report that fault with its fix, and nothing
  * else.
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -11,17 +12,16 @@ import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controlle
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { listeningSocketsFact } from '../../../../src/controller/host/facts/listening-sockets.ts';
 import type { FilterRule, PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
-import { LARGE_ANSWERS_HANG } from '../../../../src/controller/host/operations/firewall/messages.ts';
 import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { formatSupportBundle } from '../../../../src/controller/jobs/doctor/support-bundle.ts';
 import { diagnose } from '../../../../src/controller/judge/diagnose/diagnose.ts';
 import type { ClusterEvidence, HostEvidence } from '../../../../src/controller/judge/diagnose/diagnostic-data.ts';
-import { diagnoseHosts } from '../../../../src/controller/judge/diagnose/host-rules.ts';
 import { verifyState } from '../../../../src/controller/judge/verify/state-verification.ts';
 import { toDirectorView } from '../../../../src/controller/reach/read-director.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import { hostFinding } from '../../../../src/model/finding.ts';
 import type { AgentState } from '../../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';
@@ -102,12 +102,12 @@ function buildEvidence(
       warnings: [],
       unmanaged: false,
       failure: null,
-      problems: checkPreconditions(wanted, facts, 'check'),
+      findings: wanted.director === null ? checkPreconditions(wanted, facts, 'check') : [],
     };
     return {
       host,
       wanted,
-      plan: { ...plan, problems: wanted.director === null ? plan.problems : [] },
+      plan,
       read: {
         facts,
         events,
@@ -285,10 +285,12 @@ it.each<[string, Readonly<Record<string, Changes>>, RegExp]>([
 it.each([
   ['the clock is wrong; set it; then apply', 'set it; then apply'],
   ['the clock is wrong. Set it; then apply.', 'Set it; then apply.'],
-])('splits the plan problem "%s" into the problem and its fix', (problem, fix) => {
+])('shows the plan problem "%s" as its cause and its fix', (problem, fix) => {
   const evidence = buildEvidence();
+  const findings = [hostFinding('host.clock_skew', 'the clock is wrong', fix)];
+  expect(findings[0].message).toBe(problem);
   const hosts = evidence.hosts.map((host) =>
-    host.host === 'lb1' ? { ...host, plan: { ...host.plan, problems: [problem] } } : host,
+    host.host === 'lb1' ? { ...host, plan: { ...host.plan, findings } } : host,
   );
   expect(diagnose({ ...evidence, hosts }, null)).toMatchObject([{ what: 'lb1: the clock is wrong', mend: [fix] }]);
 });
@@ -417,8 +419,11 @@ it('prints the commands of a plan so that each reaches the host whole', () => {
   const lines = ["a 'b c' && d '/^:e /a f'", 'plain -x', `mixed '$HOME' "!"`];
   const evidence = buildEvidence({});
   const [first] = evidence.hosts;
-  const warnings = [[`the firewall blocks ICMP, ${LARGE_ANSWERS_HANG}. Run:`, ...lines].join('\n    ')];
-  const [{ severity, mend }] = diagnoseHosts({ ...evidence, hosts: [{ ...first, plan: { ...first.plan, warnings } }] });
+  const findings = [hostFinding('host.firewall_blocks_icmp', 'the firewall blocks ICMP', ['Run:', ...lines])];
+  const [{ severity, mend }] = diagnose(
+    { ...evidence, hosts: [{ ...first, plan: { ...first.plan, findings } }] },
+    null,
+  );
   const script = ['ssh() { shift; printf "%s\\n" "$*"; }', ...mend.slice(1)].join('\n');
   expect(execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n')).toEqual(lines);
   expect([severity, mend[0]]).toEqual(['problem', 'Run:']);

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { fetchRecentEvents, readDiagnostics } from '../../../../src/controller/judge/diagnose/read-host-diagnostics.ts';
 
 const WEB1 = { host: 'web1', director: null };
-const QUERY = { vips: [], folders: [] };
 const answering = (changes) => {
   const step = { name: 'vitals', exitCode: 0, stdout: 'tracked 7 64\n', stderr: '', truncated: false, ...changes };
   return { runScript: async () => ({ steps: [step], failed: step.exitCode === 0 ? null : step }) };
@@ -11,7 +10,7 @@ const answering = (changes) => {
 
 describe('the diagnostics of a host', () => {
   it('are complete if the script succeeds', async () => {
-    expect(await readDiagnostics(WEB1, answering({}), QUERY)).toMatchObject({
+    expect(await readDiagnostics(WEB1, answering({}))).toMatchObject({
       value: { tracked: { count: 7, most: 64 } },
       unverified: [],
     });
@@ -23,9 +22,14 @@ describe('the diagnostics of a host', () => {
   ])('name the existing folders that were not measured if df %s', async (_, prelude, messages) => {
     const shell = {
       runScript: ([{ text }]) =>
-        answering({ stdout: execaSync('sh', ['-c', `${prelude}\n${text}`]).stdout }).runScript(),
+        answering({
+          stdout: execaSync('sh', [
+            '-c',
+            `${prelude}\n${text.replace('/var/lib/lvs-agent', '/dev').replace('/run/lvs-agent', '/no-such-folder')}`,
+          ]).stdout,
+        }).runScript(),
     };
-    const { unverified } = await readDiagnostics(WEB1, shell, { vips: [], folders: ['/dev', '/no-such-folder'] });
+    const { unverified } = await readDiagnostics({ host: 'web1', director: {} }, shell);
     expect(unverified.map(({ message }) => message)).toEqual(messages);
   });
 
@@ -34,7 +38,7 @@ describe('the diagnostics of a host', () => {
     ['the output is too long', answering({ truncated: true })],
     ['the connection was lost', { runScript: () => Promise.reject(new Error('the connection was lost')) }],
   ])('are not verified if %s', async (cause, connection) => {
-    const { value, unverified } = await readDiagnostics(WEB1, connection, QUERY);
+    const { value, unverified } = await readDiagnostics(WEB1, connection);
     expect(value.tracked).toBeNull();
     expect(unverified).toMatchObject([
       {

@@ -24,7 +24,8 @@ function buildSnapshot({ host, ahead, took = 100, windows = { public: 5_000 } }:
   const clock = ahead === null ? null : Math.floor((NOW + ahead + took / 2) / 1000) * 1000;
   return { target, connection: {} as never, facts: freshFacts({ clock }), queriedMs: { from: NOW, until: NOW + took } };
 }
-const problems = (...all: readonly HostClock[]) => [...findClockSkewProblems(all.map(buildSnapshot))];
+const problems = (...all: readonly HostClock[]) =>
+  [...findClockSkewProblems(all.map(buildSnapshot))].map(([host, { message }]) => [host, message]);
 
 describe('clock skew between directors', () => {
   it('is accepted if it is small', () => {

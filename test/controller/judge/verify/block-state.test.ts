@@ -1,6 +1,6 @@
 /** Tests what the verification and `lvsctl doctor` say about blocks. */
 import { expect, it } from 'vitest';
-import { diagnoseBlocks } from '../../../../src/controller/judge/diagnose/block-rules.ts';
+import { diagnoseBlocks } from '../../../../src/controller/judge/diagnose/client-rules.ts';
 import { verifyBlocks } from '../../../../src/controller/judge/verify/block-state.ts';
 import { storedConfig, webTopology } from '../../../agent/stored-config-fixture.ts';
 import { agentState } from '../../host/facts/agent-state-fixture.ts';
@@ -27,8 +27,8 @@ it.each([
 it('doctor names a block as a possible cause if its own connection gets no answer', () => {
   const hosts = [{ read: { facts: { agent: view('lb1', ['203.0.113.7']) } } }];
   const diagnose = (error: string | null) => diagnoseBlocks({ hosts, answers: [{ error }] } as never);
-  expect(diagnose(null)).toMatchObject([{ severity: 'remark', what: expect.not.stringContaining('this machine') }]);
+  expect(diagnose(null)).toMatchObject([{ severity: 'warning', message: expect.not.stringContaining('this machine') }]);
   expect(diagnose('timed out')).toMatchObject([
-    { seen: 'blocked: 203.0.113.7', what: expect.stringContaining('this machine') },
+    { evidence: 'blocked: 203.0.113.7', message: expect.stringContaining('this machine') },
   ]);
 });

@@ -1,4 +1,5 @@
 /** Gives generated cluster states to every command that judges health. No two of them may contradict each other. */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { buildStatusDocument, formatStatus } from '../../../../src/controller/commands/status/render.ts';
@@ -8,7 +9,7 @@ import { findHostProblem, toHealthSubject } from '../../../../src/controller/job
 import { evacuateDirector } from '../../../../src/controller/jobs/maintain/move-master-roles.ts';
 import { Rollout } from '../../../../src/controller/jobs/maintain/rollout.ts';
 import { awaitHealth } from '../../../../src/controller/jobs/maintain/wait-until-ready.ts';
-import { diagnoseVerification } from '../../../../src/controller/judge/diagnose/verification-rules.ts';
+import { diagnose } from '../../../../src/controller/judge/diagnose/diagnose.ts';
 import { verifyState } from '../../../../src/controller/judge/verify/state-verification.ts';
 import { judgeVerification, toReport } from '../../../../src/controller/judge/verify/verdict.ts';
 import { checkReadiness } from '../../../../src/controller/steps/update-directors/director-readiness.ts';
@@ -76,7 +77,10 @@ async function askEveryCommand(config, views) {
     printedAlarms: text.split('\n').flatMap((line) => (line.startsWith('! ') ? [line.slice(2)] : [])),
     status: buildStatusDocument('shop', views, new Map(), toReport(findings)),
     top: findProblems(config, views),
-    doctor: diagnoseVerification({ verification: findings }),
+    doctor: diagnose(
+      { config: { ...config, dns: {} }, hosts: [], names: {}, answers: [], verification: findings },
+      null,
+    ),
     apply: judgeVerification(config, { findings, views }),
     updated: await perDirector((name) => {
       const { state } = views.find((own) => own.director === name);

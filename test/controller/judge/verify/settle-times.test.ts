@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { createSettleTimes } from '../../../../src/controller/judge/verify/settle-times.ts';
-import { createStateFinding } from '../../../../src/controller/judge/verify/state-finding.ts';
+import { createFinding } from '../../../../src/model/finding.ts';
 import { loadConfig, SHOP } from './director-views.ts';
 
 const getPendingMs = (topology: string) =>
-  createSettleTimes(loadConfig(topology), false)(createStateFinding('state.check_pending', { director: 'lb2' }, ''));
+  createSettleTimes(loadConfig(topology), false)(createFinding('state.check_pending', { director: 'lb2' }, ''));
 
 it('waits for a slow check that only one director runs', () => {
   const slow = 'checks: [{ http: /index.html, interval: 20s }]';
@@ -18,6 +18,6 @@ it('waits for a slow check that only one director runs', () => {
 it('waits for the first result of a script for as long as it may run', () => {
   const tracked = SHOP.replace('prefer: [lb1, lb2]', 'prefer: [lb1, lb2], track: { scripts: [slow] }');
   const config = loadConfig(`${tracked}scripts: { slow: { run: [/bin/true], interval: 2m } }\n`);
-  const pending = createStateFinding('state.tracker_pending', { director: 'lb2' }, '');
+  const pending = createFinding('state.tracker_pending', { director: 'lb2' }, '');
   expect(createSettleTimes(config, false)(pending)).toBeGreaterThan(120_000);
 });

@@ -215,7 +215,10 @@ describe('the check panel', () => {
 
   it('still shows the last error after the realserver has recovered', () => {
     const message = 'web2 is down for http,https: check tcp 10.77.2.2:80 failed: refused';
-    const cluster = addEvent(healthy, { message, fields: { realserver: 'web2', service: 'http,https' } });
+    const cluster = addEvent(healthy, {
+      message,
+      fields: { realserver: 'web2', service: 'http,https', error: 'refused' },
+    });
     expect(renderText(pressKeys(cluster, 'j', 'j'), 120, 40)).toContain('│ last error at 09:39:25, web2: refused');
     expect(renderText(pressKeys(cluster, 'j'), 120, 40)).not.toContain('last error');
   });

@@ -22,9 +22,10 @@ export interface CandidateRule {
   readonly isNeeded: boolean;
 }
 
-/** The chain INPUT_direct exists only with the iptables backend of firewalld. */
+/** With the iptables backend, firewalld 1 dispatches in INPUT_ZONES, and firewalld 2 in INPUT_POLICIES. */
 export function isFirewalld({ table, chains }: PacketFilter): boolean {
-  return table === 'inet firewalld' || (Object.hasOwn(chains, 'INPUT_direct') && Object.hasOwn(chains, 'INPUT_ZONES'));
+  const has = (chain: string): boolean => Object.hasOwn(chains, chain);
+  return table === 'inet firewalld' || (has('INPUT_direct') && (has('INPUT_ZONES') || has('INPUT_POLICIES')));
 }
 
 export function hasFirewalldPolicy(filters: readonly PacketFilter[]): boolean {

@@ -1,5 +1,8 @@
 /** Tells the operator which required traffic a firewall drops or may drop, with the commands that allow it. */
+
 import { getFamily } from '../../../../model/address.ts';
+import { type Finding, hostFinding } from '../../../../model/finding.ts';
+import type { FindingCode } from '../../../../model/finding-table.ts';
 import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { PacketFilter } from '../../facts/packet-filter.ts';
@@ -16,18 +19,23 @@ import { describeTraffic } from './rule-text.ts';
  * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,
  * because an apply with `check` removes them.
  */
-export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): string[] {
+export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): Finding[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
     const blocked = listBlocked(filter, desired.inbound, facts);
     if (blocked.every(isTolerable)) return [];
-    const problem = `the firewall (${formatFilterName(filter)}) blocks required traffic: ${describeAll(blocked)}. Set \`firewall: manage\` to let lvsctl add the rules, or \`firewall: ignore\` if the traffic is not really blocked.`;
-    return [withAdvice(problem, adviseAllowing(filter, blocked, facts))];
+    const code = blocked.some(({ traffic }) => traffic.service)
+      ? 'host.firewall_blocks'
+      : 'host.firewall_blocks_cluster';
+    const cause = `the firewall (${formatFilterName(filter)}) blocks required traffic: ${describeAll(blocked)}`;
+    const fix =
+      'Set `firewall: manage` to let lvsctl add the rules, or `firewall: ignore` if the traffic is not really blocked.';
+    return [withAdvice(code, cause, fix, adviseAllowing(filter, blocked, facts))];
   });
   return [...problems, ...listManagedFirewalldProblems(desired, facts)];
 }
 
-/** The words by which `doctor` recognizes a warning that makes clients fail. */
-export const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';
+const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';
+const PROVIDE = 'Provide what the rules need, and apply again.';
 const IDLE_CONNECTIONS_LOST = 'so a director that returns does not learn the idle connections';
 
 /** Such traffic is only a warning, because it must not stop an upgrade or an urgent change to a cluster that is in use. */
@@ -35,27 +43,26 @@ function isTolerable({ traffic }: Assessment): boolean {
   return traffic.icmpError !== undefined || traffic.isResync === true;
 }
 
-function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): string[] {
+function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): Finding[] {
   return facts.firewall.filters.flatMap((filter) => {
     const blocked = listBlocked(filter, inbound, facts).filter(
       ({ traffic }) => !(opens && canOpen(filter, traffic, facts)),
     );
     if (!blocked.every(isTolerable)) return [];
-    const fix = opens
-      ? 'Provide what the rules need, and apply again.'
-      : 'Set `firewall: manage` to let lvsctl add the rules.';
+    const fix = opens ? PROVIDE : 'Set `firewall: manage` to let lvsctl add the rules.';
     const byEffect = Map.groupBy(blocked, ({ traffic }) =>
       traffic.isResync ? IDLE_CONNECTIONS_LOST : LARGE_ANSWERS_HANG,
     );
     return [...byEffect].map(([effect, own]) => {
-      const problem = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(own)}, ${effect}. ${fix}`;
-      return withAdvice(problem, adviseAllowing(filter, own, facts));
+      const code = effect === LARGE_ANSWERS_HANG ? 'host.firewall_blocks_icmp' : 'host.firewall_doubt';
+      const cause = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(own)}, ${effect}`;
+      return withAdvice(code, cause, fix, adviseAllowing(filter, own, facts));
     });
   });
 }
 
 /** Warns before an apply removes a wide rule for ICMP errors whose narrow replacement the host cannot load. */
-function listLostIcmpWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+function listLostIcmpWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   if (!desired.opens) return [];
   const isLost = (rule: FirewallAcceptRule): boolean =>
     !canLoad([rule], facts) &&
@@ -64,23 +71,23 @@ function listLostIcmpWarnings(desired: DesiredHost, facts: HostFacts): string[] 
   const lost = listFirewalldTraffic(desired, facts, isLost).filter(({ traffic }) => traffic.icmpError);
   const filter = facts.firewall.filters.find(isFirewalld);
   if (lost.length === 0 || filter === undefined) return [];
-  const problem = `after the apply, firewalld will block ${describeAll(lost)}, ${LARGE_ANSWERS_HANG}. Provide what the rules need, and apply again.`;
-  return [withAdvice(problem, adviseAllowing(filter, lost, facts))];
+  const problem = `after the apply, firewalld will block ${describeAll(lost)}, ${LARGE_ANSWERS_HANG}`;
+  return [withAdvice('host.firewall_blocks_icmp', problem, PROVIDE, adviseAllowing(filter, lost, facts))];
 }
 
 function listBlocked(filter: PacketFilter, inbound: DesiredHost['inbound'], facts: HostFacts): Assessment[] {
   return assessWithoutManagedRules(filter, inbound, facts).filter(({ verdict }) => verdict === 'blocked');
 }
 
-function withAdvice(problem: string, { text, commands }: Advice): string {
-  return [`${problem} ${text}`, ...commands].join('\n    ');
+function withAdvice(code: FindingCode, cause: string, fix: string, { text, commands }: Advice): Finding {
+  return hostFinding(code, cause, [`${fix} ${text}`, ...commands]);
 }
 
 /**
  * Reports traffic that depends on firewalld rules that lvsctl added and is about to remove. firewalld does not show who
  * added a rule, so the normal assessment considers this traffic allowed.
  */
-function listManagedFirewalldProblems(desired: DesiredHost, facts: HostFacts): string[] {
+function listManagedFirewalldProblems(desired: DesiredHost, facts: HostFacts): Finding[] {
   const kept = listOtherShares(desired, facts).flatMap(({ opened }) => opened);
   const dependent = listFirewalldTraffic(
     desired,
@@ -89,18 +96,26 @@ function listManagedFirewalldProblems(desired: DesiredHost, facts: HostFacts): s
   );
   if (dependent.length === 0) return [];
   return [
-    `apply would remove the firewalld rules that lvsctl added for ${describeAll(dependent)}. Keep \`firewall: manage\`, or add your own rules and apply once with \`firewall: ignore\`.`,
+    hostFinding(
+      'host.unsafe_change',
+      `apply would remove the firewalld rules that lvsctl added for ${describeAll(dependent)}`,
+      `Keep \`firewall: manage\`, or add your own rules and apply once with \`firewall: ignore\`.`,
+    ),
   ];
 }
 
 /** With `firewall: check`, a cluster records no rules, so another cluster can remove a rule that both depend on. */
-function listBorrowedRuleWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+function listBorrowedRuleWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   if (desired.opens) return [];
   return listOtherShares(desired, facts).flatMap(({ cluster, opened }) => {
     const dependent = listFirewalldTraffic(desired, facts, (rule) => isCovered(rule, opened));
     if (dependent.length === 0) return [];
     return [
-      `the firewalld rules that allow ${describeAll(dependent)} belong to the cluster ${cluster}, and lvsctl removes them when that cluster no longer needs them. Set \`firewall: manage\` to keep them for this cluster too.`,
+      hostFinding(
+        'host.firewall_doubt',
+        `the firewalld rules that allow ${describeAll(dependent)} belong to the cluster ${cluster}, and lvsctl removes them when that cluster no longer needs them`,
+        `Set \`firewall: manage\` to keep them for this cluster too.`,
+      ),
     ];
   });
 }
@@ -120,10 +135,14 @@ function listFirewalldTraffic(
     );
 }
 
-export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): string[] {
+export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   const unreadable = facts.firewall.unreadable.map(({ program, table }) => {
     const kept = desired.opens ? ' and keeps the rules that it added earlier' : '';
-    return `lvsctl cannot read the firewall (${program}, ${table}), so it does not know whether the required traffic passes${kept}. Install ${program}, or make sure that it can list the rules as root.`;
+    return hostFinding(
+      'host.firewall_doubt',
+      `lvsctl cannot read the firewall (${program}, ${table}), so it does not know whether the required traffic passes${kept}`,
+      `Install ${program}, or make sure that it can list the rules as root.`,
+    );
   });
   const doubts = facts.firewall.filters.flatMap((filter) => {
     const unknown = assessWithoutManagedRules(filter, desired.inbound, facts).filter(
@@ -131,8 +150,10 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
         assessment.verdict === 'unknown' && !(desired.opens && listRules(filter, assessment, facts).length > 0),
     );
     if (unknown.length === 0) return [];
-    const message = `the firewall (${formatFilterName(filter)}) may block ${describeAll(unknown)}. It accepts this traffic only from some sources or interfaces, or it has a rule that lvsctl does not understand. If that is intended, set \`firewall: ignore\`.`;
-    return [withAdvice(message, adviseAllowing(filter, unknown, facts))];
+    const message = `the firewall (${formatFilterName(filter)}) may block ${describeAll(unknown)}`;
+    const fix =
+      'It accepts this traffic only from some sources or interfaces, or it has a rule that lvsctl does not understand. If that is intended, set `firewall: ignore`.';
+    return [withAdvice('host.firewall_doubt', message, fix, adviseAllowing(filter, unknown, facts))];
   });
   return [
     ...unreadable,
@@ -148,7 +169,7 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): st
  * Warns if the first IPv4 address of the sync interface is not in the topology. The kernel sends connection sync
  * messages from that address (ip_vs_sync.c, bind_mcastif_addr).
  */
-function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { network }: HostFacts): string[] {
+function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { network }: HostFacts): Finding[] {
   const sync = inbound.find(({ protocol, source, interface: device }) => protocol === 'udp' && source && device);
   const first = network.addresses.find(({ device, address }) => device === sync?.interface && getFamily(address) === 4);
   const isKnown = [...(director?.interfaces ?? []), ...(director?.vips ?? [])].some(
@@ -156,7 +177,11 @@ function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { net
   );
   if (!opens || sync?.family !== 4 || first === undefined || isKnown) return [];
   return [
-    `connection sync is sent from ${first.address}, but the rules that lvsctl adds on the other directors accept only the \`dip\` addresses. Add ${first.address} to the \`dip\` of ${first.device}.`,
+    hostFinding(
+      'host.firewall_doubt',
+      `connection sync is sent from ${first.address}, but the rules that lvsctl adds on the other directors accept only the \`dip\` addresses`,
+      `Add ${first.address} to the \`dip\` of ${first.device}.`,
+    ),
   ];
 }
 

@@ -74,7 +74,7 @@ export function recordCleanUp(
   removed: RemovedHost,
   cause: string | null,
 ): Promise<boolean> {
-  if (cause !== null) run.emit({ type: 'warning', message: describeLeftOver(removed, cause) });
+  if (cause !== null) run.emit({ type: 'warning', message: describeLeftOver(removed, cause).message });
   const others = readRemovedHosts(directors.map(({ facts }) => facts)).filter(({ name }) => name !== removed.name);
   return saveRemovedHosts(run, directors, cause === null ? others : [...others, { ...removed, isLeftOver: true }]);
 }

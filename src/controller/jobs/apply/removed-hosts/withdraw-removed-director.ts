@@ -1,8 +1,8 @@
 /** Withdraws a removed director while its connection sync still runs, and waits until its traffic has moved. */
 
 import { listAnnouncedVips } from '../../../../model/config/bgp.ts';
+import type { Finding } from '../../../../model/finding.ts';
 import { hasCapability } from '../../../../model/status/capabilities.ts';
-import type { VerificationFinding } from '../../../../model/status/verification.ts';
 import { type ClusterAccess, readDirectors, verifyCluster } from '../../../judge/verify/verify-cluster.ts';
 import { createDirectorAgent } from '../../../reach/director-agent.ts';
 import { createHostFailure, toHostFailure } from '../../../reach/host-failure.ts';
@@ -26,7 +26,7 @@ export async function checkRemovedAnnouncer(run: Run, host: HostRun, access: Clu
 }
 
 /** Verifies the configuration that the directors run now, because the new one is not applied yet. */
-async function verifyRunning(run: Run, host: HostRun, access: ClusterAccess): Promise<readonly VerificationFinding[]> {
+async function verifyRunning(run: Run, host: HostRun, access: ClusterAccess): Promise<readonly Finding[]> {
   const name = host.target.wanted.host;
   const { running } = await readRecords(name, host.connection, run.shared.digest);
   if (running === null) return [];

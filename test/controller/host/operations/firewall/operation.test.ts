@@ -1,4 +1,5 @@
 /** Tests which rules `firewall: manage` adds, keeps and removes, and which commands it runs. */
+
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { DesiredHost } from '../../../../../src/controller/host/desired/desired-host.ts';
@@ -17,6 +18,7 @@ import { managedFilesOperation } from '../../../../../src/controller/host/operat
 import { checkPreconditions } from '../../../../../src/controller/host/operations/preconditions.ts';
 import { buildAddOnlyState } from '../../../../../src/controller/host/operations/realserver-update-phases.ts';
 import { renderForDisplay } from '../../../../../src/controller/transport/shell/render-command.ts';
+import { messagesOf } from '../../../../finding-messages.ts';
 import { loadExampleTopology } from '../../desired/example-topologies.ts';
 import { CONTEXT, freshFacts } from '../host-facts-fixture.ts';
 
@@ -53,8 +55,10 @@ it('only warns if a firewall blocks nothing but the resync', () => {
   const open = ['-p 112', '-p icmp', '-p tcp -m tcp --dport 80', '-s 10.77.1.12/32 -p udp -m udp --dport 8848'];
   const facts = freshFacts({ firewall: firewallWith(...open.map((rule) => `-A INPUT ${rule} -j ACCEPT`)) });
   const checked = { ...lb1, opens: false };
-  expect(listFirewallProblems(checked, facts)).toEqual([]);
-  expect(listFirewallWarnings(checked, facts)).toEqual([expect.stringMatching(/8112.*8848.*does not learn the idle/)]);
+  expect(messagesOf(listFirewallProblems(checked, facts))).toEqual([]);
+  expect(messagesOf(listFirewallWarnings(checked, facts))).toEqual([
+    expect.stringMatching(/8112.*8848.*does not learn the idle/),
+  ]);
 });
 
 describe('firewall: manage', () => {
@@ -73,7 +77,9 @@ describe('firewall: manage', () => {
       ],
       commands: ['systemctl enable --quiet lvs-firewall.service', 'systemctl start lvs-firewall.service'],
     });
-    expect(checkPreconditions({ ...lb1, director: null, modules: [], onLink: [] }, closed, 'manage')).toEqual([]);
+    expect(
+      messagesOf(checkPreconditions({ ...lb1, director: null, modules: [], onLink: [] }, closed, 'manage')),
+    ).toEqual([]);
   });
 
   it('changes nothing if the rules exist, and restores them if they were removed', () => {
@@ -105,9 +111,9 @@ describe('firewall: manage', () => {
       `rm -f ${MANAGED_PATHS.firewallScript}`,
       'systemctl daemon-reload',
     ]);
-    expect(checkPreconditions({ ...checked, director: null, modules: [], onLink: [] }, facts, 'check')[0]).toContain(
-      'protocol 112 from 10.77.1.12 (VRRP)',
-    );
+    expect(
+      messagesOf(checkPreconditions({ ...checked, director: null, modules: [], onLink: [] }, facts, 'check'))[0],
+    ).toContain('protocol 112 from 10.77.1.12 (VRRP)');
   });
 
   it('keeps obsolete rules until the last rollout phase', () => {

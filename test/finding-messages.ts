@@ -1,0 +1,1 @@
+export const messagesOf = (findings) => findings.map(({ message }) => message);
