@@ -16,6 +16,7 @@ interface Layer {
 
 const ADDRESS = 'model/address.ts';
 const CONFIG = 'model/config';
+const FIREWALL = 'model/firewall';
 const STATUS = 'model/status';
 
 /** Small definitions that every layer of a program may use. */
@@ -77,6 +78,7 @@ const CLUSTER = ['release', 'reach', 'judge', 'steps', 'jobs'].map((name) => `co
 const PLAYBOOK = 'controller/playbook';
 const OUTPUT = 'controller/output';
 const BELOW_CLUSTER = [
+  FIREWALL,
   SYSTEM,
   CACHE_FOLDER,
   STATE_FOLDER,
@@ -138,9 +140,10 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'model/sysctl-conf.ts': { imports: [] },
   'model/sysctl-drift.ts': { imports: [] },
   [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
+  [FIREWALL]: { imports: [CONFIG] },
   [STATUS]: { imports: [], packages: ['zod'] },
 
-  agent: { imports: [CONFIG, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
+  agent: { imports: [CONFIG, FIREWALL, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
   [WIRE]: { imports: [], packages: ['netlink', 'dns-packet'] },
   [KERNEL]: { imports: [WIRE], io: true },
   [DECISIONS]: {
@@ -162,13 +165,13 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [SYSTEM]: { imports: [`${SSH}(types)`, 'controller/release(types)'], io: true },
   [STATE_FOLDER]: { imports: [SYSTEM], io: true },
   [TEXT_FILE]: { imports: [CONFIG], io: true },
-  [DESIRED]: { imports: [CONFIG] },
-  [FACTS]: { imports: [STATUS, SHELL] },
-  [OPERATIONS]: { imports: [DESIRED, SHELL, `${FACTS}(types)`] },
+  [DESIRED]: { imports: [CONFIG, FIREWALL] },
+  [FACTS]: { imports: [FIREWALL, STATUS, SHELL] },
+  [OPERATIONS]: { imports: [FIREWALL, DESIRED, SHELL, `${FACTS}(types)`] },
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL, TEXT_FILE], io: true, packages: ['ssh2'] },
   [AGENT_CLIENT]: { imports: [STATUS, SHELL, SYSTEM], io: true },
-  'controller/convert': { imports: [CONFIG, `${FACTS}(types)`], packages: ['yaml'] },
+  'controller/convert': { imports: [CONFIG, `${FIREWALL}(types)`, `${FACTS}(types)`], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   ...Object.fromEntries(
     CLUSTER.map((name) => [

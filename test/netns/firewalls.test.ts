@@ -4,17 +4,17 @@ import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } fro
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
 import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
-import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
 import { addOtherShares } from '../../src/controller/host/operations/cluster-shares.ts';
 import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
-import { assessFilter } from '../../src/controller/host/operations/firewall/assess-traffic.ts';
 import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
-import { describeTraffic } from '../../src/controller/host/operations/firewall/rule-text.ts';
 import { planHostChanges } from '../../src/controller/host/operations/host-changes.ts';
 import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
 import { renderForShell } from '../../src/controller/transport/shell/render-command.ts';
 import { getDefaultTimeoutMs } from '../../src/controller/transport/ssh/root-shell.ts';
+import { assessFilter } from '../../src/model/firewall/assess-traffic.ts';
+import { findCapture } from '../../src/model/firewall/captured-traffic.ts';
+import { describeTraffic } from '../../src/model/firewall/rule-text.ts';
 import { CONTEXT } from '../controller/host/operations/host-facts-fixture.ts';
 import { messagesOf } from '../finding-messages.ts';
 import {

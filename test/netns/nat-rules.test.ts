@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
-import { findCapture } from '../../src/controller/host/operations/captured-traffic.ts';
+import { findCapture } from '../../src/model/firewall/captured-traffic.ts';
 import { address } from '../controller/host/operations/host-facts-fixture.ts';
 
 const REQUEST = { protocol: 'tcp', address: address('10.77.1.100'), port: 80, device: 'eth1' };

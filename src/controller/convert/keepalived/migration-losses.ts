@@ -7,8 +7,8 @@ import { NOTIFY_COMMANDS } from '../../../model/config/keywords/keyword-table.ts
 import type { NotifyConfig } from '../../../model/config/schema/notify.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import type { MarkRule } from '../../../model/firewall/mark-rules.ts';
 import { MAIN_TABLE, type RouteConfig } from '../../../model/route.ts';
-import type { MarkRule } from '../../host/facts/mark-rules.ts';
 import { type Entry, toPlainValue } from '../editable-yaml-tree.ts';
 import { compareIpvsTables } from '../ipvsadm/compare-tables.ts';
 import type { KeepalivedDestination } from './import/destinations.ts';

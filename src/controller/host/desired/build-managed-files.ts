@@ -1,13 +1,13 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
 
 import { LAST_RESORT_INTERFACE, LEASE_INTERFACE } from '../../../model/config/bgp.ts';
+import type { FirewallAcceptRule } from '../../../model/firewall/accept-chains.ts';
 import { AGENT_PATHS, renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import {
   type ClusterShare,
   type DesiredDirector,
   type DesiredHost,
   EMPTY_REALSERVER_NETWORK,
-  type FirewallAcceptRule,
   type RealserverNetwork,
 } from './desired-host.ts';
 import { hasUnconfinedCommand } from './director-commands.ts';

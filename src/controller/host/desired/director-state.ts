@@ -5,6 +5,7 @@ import { BFD_PORT_RANGE, LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } f
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
+import { listVirtualInterfaces } from '../../../model/config/director-interfaces.ts';
 import { acceptsTcpPort, FTP_PORT, listHelperPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-key.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
@@ -19,15 +20,16 @@ import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vi
 import { countDestinations, type ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { listDirectorInboundTraffic } from '../../../model/firewall/director-inbound-traffic.ts';
+import type { InboundTraffic } from '../../../model/firewall/inbound-traffic.ts';
 import { serializeAgentConfig } from './agent-config.ts';
 import { renderBirdConfig } from './bird-config.ts';
-import type { DesiredDirector, DesiredInstance, DesiredModule, InboundTraffic } from './desired-host.ts';
+import type { DesiredDirector, DesiredInstance, DesiredModule } from './desired-host.ts';
 import { buildCommandSysctls, listDirectorCommands } from './director-commands.ts';
-import { listDirectorInboundTraffic } from './director-inbound-traffic.ts';
 import { listKernelRequirements } from './kernel-requirements.ts';
 import { listLayoutNotes } from './layout-notes.ts';
 import { buildInPathSysctls } from './vip-health-check-settings.ts';
-import { buildBaseInterfaceSysctls, buildVirtualInterfaceSysctls, listVirtualInterfaces } from './virtual-mac.ts';
+import { buildBaseInterfaceSysctls, buildVirtualInterfaceSysctls } from './virtual-mac.ts';
 
 export interface DirectorRequirements {
   readonly modules: readonly DesiredModule[];

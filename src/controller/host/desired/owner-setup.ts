@@ -1,7 +1,7 @@
 /** Describes what the owner of an unmanaged realserver must configure. It is the desired state of a managed one. */
 import { type Address, formatEndpoint } from '../../../model/address.ts';
 import type { Config, RealserverConfig } from '../../../model/config/config.ts';
-import type { InboundTraffic } from './desired-host.ts';
+import type { InboundTraffic } from '../../../model/firewall/inbound-traffic.ts';
 import { needsRealserverUnit } from './realserver-boot-script.ts';
 import { buildRealserverRequirements, type RealserverRequirements } from './realserver-state.ts';
 

@@ -9,16 +9,10 @@ import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
 import { getTunnelDevice } from '../../../model/config/local-realservers.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type {
-  DesiredModule,
-  InboundTraffic,
-  RealserverNetwork,
-  RealserverVip,
-  ServedListener,
-} from './desired-host.ts';
-import { listIcmpErrorTraffic } from './icmp-error-traffic.ts';
+import { listIcmpErrorTraffic } from '../../../model/firewall/icmp-error-traffic.ts';
+import { type InboundTraffic, toTrafficPorts } from '../../../model/firewall/inbound-traffic.ts';
+import type { DesiredModule, RealserverNetwork, RealserverVip, ServedListener } from './desired-host.ts';
 import { buildReturnRoute, buildReturnRouteSysctls } from './return-route.ts';
-import { toTrafficPorts } from './traffic-ports.ts';
 import {
   buildTunnelSysctls,
   buildTunnels,

@@ -9,7 +9,8 @@ import { type Address, getFamily } from '../../../model/address.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { TUNNEL_DEVICES } from '../../../model/config/local-realservers.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { DesiredModule, GreDevice, InboundTraffic, RealserverVip, Tunnels } from './desired-host.ts';
+import type { InboundTraffic } from '../../../model/firewall/inbound-traffic.ts';
+import type { DesiredModule, GreDevice, RealserverVip, Tunnels } from './desired-host.ts';
 
 export const GRE_DEVICE = TUNNEL_DEVICES.gre satisfies RealserverVip['device'];
 

@@ -7,15 +7,8 @@
  * (sysctl.d(5)).
  */
 
-import type { Address } from '../../../model/address.ts';
-import { getVirtualInterfaceName, VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-mac.ts';
-import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
-
-/** A VRRP instance that the director takes part in, and the interface that it uses. */
-export interface InstanceMembership {
-  readonly instance: InstanceConfig;
-  readonly speaker: { readonly interface: string };
-}
+import { type InstanceMembership, listVirtualInterfaces } from '../../../model/config/director-interfaces.ts';
+import { VIRTUAL_INTERFACE_IPV4_SYSCTLS } from '../../../model/config/virtual-mac.ts';
 
 /**
  * Returns the ARP sysctls for each base interface, which is the parent of a virtual MAC interface. The base interface
@@ -59,27 +52,6 @@ export function buildVirtualInterfaceSysctls(memberships: readonly InstanceMembe
       [`net.ipv6.conf.${name}.autoconf`, '0'],
     ]),
   );
-}
-
-export function listVirtualInterfaces(memberships: readonly InstanceMembership[]): string[] {
-  return memberships.flatMap(({ instance }) =>
-    instance.virtualMac.enabled ? [getVirtualInterfaceName(instance)] : [],
-  );
-}
-
-/**
- * Returns the virtual MAC interface that receives packets for a VIP. Returns null if the instance has no virtual MAC or
- * the VIP is configured on another interface.
- */
-export function findVirtualInterfaceForVip(
-  memberships: readonly InstanceMembership[],
-  address: Address,
-): string | null {
-  const holder = memberships.find(({ instance: { vips, extraVips, virtualMac }, speaker }) => {
-    const vip = [...vips, ...extraVips].find((vipConfig) => vipConfig.address === address);
-    return virtualMac.enabled && vip !== undefined && (vip.interface ?? speaker.interface) === speaker.interface;
-  });
-  return holder === undefined ? null : getVirtualInterfaceName(holder.instance);
 }
 
 /** Converts an interface name to its form in a sysctl key, where a dot is written as a slash (sysctl(8)). */

@@ -1,6 +1,8 @@
 /** Builds the shell script that reads the current state of a host, and parses the script's output. */
 
 import type { Address } from '../../../model/address.ts';
+import type { NatTable } from '../../../model/firewall/nat-rule.ts';
+import type { FirewallFacts } from '../../../model/firewall/parse-listing.ts';
 import type { Step, StepResult } from '../../transport/shell/script-step-types.ts';
 import { type AgentFacts, type AgentQuery, agentFact } from './agent-status.ts';
 import { type ClockFact, clockFact } from './clock.ts';
@@ -10,7 +12,7 @@ import { type ConflictFacts, conflictsFact } from './conflicting-services.ts';
 import { directorOwnerFact } from './director-owner.ts';
 import { type ExecutionFacts, executionFact } from './execution-policy.ts';
 import { type FileContents, fileContentsFact } from './file-contents.ts';
-import { type FirewallFacts, firewallFact } from './firewall.ts';
+import { firewallFact } from './firewall.ts';
 import { type FirewallSupport, firewallSupportFact } from './firewall-support.ts';
 import { FTP_HELPER_PORTS_PATH, parseFtpHelperPorts } from './ftp-helper-ports.ts';
 import type { Fact } from './host-fact-interface.ts';
@@ -23,7 +25,6 @@ import { keepalivedCallsFact, type ScriptLine } from './keepalived.ts';
 import { type ModuleState, modulesFact } from './kernel-modules.ts';
 import { LOCK_SHELL_FILE } from './lock-paths.ts';
 import { extractRecords, type FileFacts, type FileMarkers, parseManagedFiles } from './managed-files.ts';
-import type { NatTable } from './nat-rule.ts';
 import { type NetworkFacts, type NetworkQuery, networkFact } from './network.ts';
 import { type SystemFacts, systemFact } from './os-and-architecture.ts';
 import {

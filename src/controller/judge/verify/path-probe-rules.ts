@@ -3,12 +3,12 @@
 import { type Address, formatEndpoint, getFamily } from '../../../model/address.ts';
 import { PROBE_PORTS } from '../../../model/config/via-vip-probes.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { assessFilter } from '../../../model/firewall/assess-traffic.ts';
+import { describeProbeReplies } from '../../../model/firewall/director-inbound-traffic.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
 import { lacksRole } from '../../../model/status/roles-and-standbys.ts';
-import { describeProbeReplies } from '../../host/desired/vip-health-check-settings.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { routeLookupFact, routingFact } from '../../host/facts/route-lookup.ts';
-import { assessFilter } from '../../host/operations/firewall/assess-traffic.ts';
 import { formatNames, type PathContext, type PathProblem, rateFault } from './path-finding.ts';
 import { findRealserverFault, type RealserverFault } from './path-realserver-faults.ts';
 import { explainUnmanagedFailure } from './path-unmanaged.ts';

@@ -3,11 +3,11 @@
  * request and its answer by the translated address and port, so only lookups with those show the path of a client.
  */
 import { type Address, getFamily } from '../../../model/address.ts';
+import { findCapture, type IncomingRequest } from '../../../model/firewall/captured-traffic.ts';
 import { REPLY_MARK, renderReplyMarkQuery } from '../../host/desired/reply-marks.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { replyMarksFact } from '../../host/facts/reply-marks.ts';
 import { routeLookupFact } from '../../host/facts/route-lookup.ts';
-import { findCapture, type IncomingRequest } from '../../host/operations/captured-traffic.ts';
 import type { HostReader } from './path-host-reader.ts';
 
 export interface PublishedPort {

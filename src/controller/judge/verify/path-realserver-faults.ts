@@ -2,11 +2,11 @@
 import type { Address } from '../../../model/address.ts';
 import type { Mode } from '../../../model/config/virtual-service.ts';
 import type { FindingCode } from '../../../model/finding-table.ts';
+import { findCapture } from '../../../model/firewall/captured-traffic.ts';
 import type { PathProbeResult } from '../../../model/status/path-probe-report.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { acceptsRequestsFor, type ListeningSocket, listeningSocketsFact } from '../../host/facts/listening-sockets.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
-import { findCapture } from '../../host/operations/captured-traffic.ts';
 import { formatNames } from './path-finding.ts';
 import type { HostReader } from './path-host-reader.ts';
 

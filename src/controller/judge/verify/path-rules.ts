@@ -2,10 +2,10 @@
 
 import type { Address } from '../../../model/address.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { CAPTURE_FIX, describeCapture, findCapture } from '../../../model/firewall/captured-traffic.ts';
 import { findExternalVipInterface } from '../../../model/status/external-vips.ts';
 import { ALL_RULES, firewallFact } from '../../host/facts/firewall.ts';
 import { routingFact } from '../../host/facts/route-lookup.ts';
-import { CAPTURE_FIX, describeCapture, findCapture } from '../../host/operations/captured-traffic.ts';
 import { judgeDirectorRoutes } from './path-director-routes.ts';
 import { describeError, findAddressOnLink, findHeldVip, type PathContext, type PathProblem } from './path-finding.ts';
 import { findStalledHandshakes } from './path-handshakes.ts';

@@ -7,12 +7,12 @@ import type { Config } from '../../../model/config/config.ts';
 import { type MergedDrainSettings, mergeDrainSettings } from '../../../model/config/drain-settings.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
+import { findCapture } from '../../../model/firewall/captured-traffic.ts';
+import type { NatTable } from '../../../model/firewall/nat-rule.ts';
 import type { AgentState, ServiceState } from '../../../model/status/agent-state.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
 import { acceptsRequestsFor, type ListeningSocket } from '../../host/facts/listening-sockets.ts';
-import type { NatTable } from '../../host/facts/nat-rule.ts';
 import type { SocketVisibility } from '../../host/facts/open-sockets.ts';
-import { findCapture } from '../../host/operations/captured-traffic.ts';
 import type { DrainTarget } from './drain-plan.ts';
 
 /** The traffic from one listener of a service to the realserver. */

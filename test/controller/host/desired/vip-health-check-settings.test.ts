@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { describeTraffic } from '../../../../src/controller/host/operations/firewall/rule-text.ts';
 import type { OperationContext } from '../../../../src/controller/host/operations/host-operation-interface.ts';
 import { setSysctls } from '../../../../src/controller/host/operations/sysctls.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import { describeTraffic } from '../../../../src/model/firewall/rule-text.ts';
 import { findTraffic, listAcceptCommands } from '../operations/firewall/assess.ts';
 import { freshFacts } from '../operations/host-facts-fixture.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
-import { parseIptablesFilter } from '../../../../src/controller/host/facts/iptables-rules.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
+import { parseIptablesFilter } from '../../../../src/model/firewall/iptables-rules.ts';
 import { configuration, instance } from '../../../agent/vrrp/protocol/config-fixtures.ts';
 import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';

@@ -11,7 +11,6 @@ import { buildDesiredHosts } from '../../../../src/controller/host/desired/compu
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { listeningSocketsFact } from '../../../../src/controller/host/facts/listening-sockets.ts';
-import type { FilterRule, PacketFilter } from '../../../../src/controller/host/facts/packet-filter.ts';
 import { listOperationDiffs } from '../../../../src/controller/host/operations/host-changes.ts';
 import { checkPreconditions } from '../../../../src/controller/host/operations/preconditions.ts';
 import { formatSupportBundle } from '../../../../src/controller/jobs/doctor/support-bundle.ts';
@@ -22,6 +21,7 @@ import { toDirectorView } from '../../../../src/controller/reach/read-director.t
 import type { Config } from '../../../../src/model/config/config.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { hostFinding } from '../../../../src/model/finding.ts';
+import type { FilterRule, PacketFilter } from '../../../../src/model/firewall/packet-filter.ts';
 import type { AgentState } from '../../../../src/model/status/agent-state.ts';
 import { agentState, instanceState } from '../../host/facts/agent-state-fixture.ts';
 import { address, CONTEXT, convergedFacts, runningAgent } from '../../host/operations/host-facts-fixture.ts';

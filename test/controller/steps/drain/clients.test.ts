@@ -1,8 +1,8 @@
 /** Tests which clients a drain waits for, with an in-memory director and realserver. */
 import { describe, expect, it } from 'vitest';
-import { parseIptablesNat } from '../../../../src/controller/host/facts/iptables-nat-rules.ts';
 import { drain } from '../../../../src/controller/steps/drain/drain.ts';
 import { getDrainSettings } from '../../../../src/model/config/drain-settings.ts';
+import { parseIptablesNat } from '../../../../src/model/firewall/iptables-nat-rules.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { buildDrainState } from './drain-state.ts';
 

@@ -1,8 +1,8 @@
 /** The facts about a director that keepalived.conf does not contain, and the addresses that an import takes from them. */
 import { type Address, getFamily, isInNetwork, isLinkLocal } from '../../../../model/address.ts';
+import type { MarkRule } from '../../../../model/firewall/mark-rules.ts';
 import type { IpvsRules } from '../../../host/facts/ipvs-rules.ts';
 import type { KeepalivedFacts, ScriptLine } from '../../../host/facts/keepalived.ts';
-import type { MarkRule } from '../../../host/facts/mark-rules.ts';
 import type { HostAddress } from '../../../host/facts/network.ts';
 import { toPlainValue } from '../../editable-yaml-tree.ts';
 import type { DirectorAddress } from './directors-section.ts';

@@ -1,7 +1,7 @@
 /** Derives the `listen` entries of a service on a firewall mark from the director's rules that set the mark. */
 import { type Address, formatEndpoint, parseAddress } from '../../../../model/address.ts';
-import type { MarkRule } from '../../../host/facts/mark-rules.ts';
-import type { NatCondition } from '../../../host/facts/nat-rule.ts';
+import type { MarkRule } from '../../../../model/firewall/mark-rules.ts';
+import type { NatCondition } from '../../../../model/firewall/nat-rule.ts';
 import type { ImportNotes } from './import-notes.ts';
 import type { KeepalivedService } from './keepalived-service.ts';
 

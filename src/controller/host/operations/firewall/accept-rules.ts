@@ -3,15 +3,18 @@
  * lvsctl added earlier and still needs.
  */
 
-import type { DesiredHost, FirewallAcceptRule, InboundTraffic } from '../../desired/desired-host.ts';
-import { getAcceptChainName, isFirewalldRule } from '../../desired/firewall-script.ts';
+import { type FirewallAcceptRule, getAcceptChainName } from '../../../../model/firewall/accept-chains.ts';
+import { type Assessment, assessFilter, needsRule } from '../../../../model/firewall/assess-traffic.ts';
+import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.ts';
+import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { formatAcceptRule } from '../../../../model/firewall/rule-text.ts';
+import type { DesiredHost } from '../../desired/desired-host.ts';
+import { isFirewalldRule } from '../../desired/firewall-script.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
-import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { type Assessment, assessFilter, needsRule } from './assess-traffic.ts';
 import { canLoad } from './direct-rule-support.ts';
-import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { listFirewalldRules } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
-import { formatAcceptRule } from './rule-text.ts';
 
 export function listAcceptRules(desired: DesiredHost, facts: HostFacts): FirewallAcceptRule[] {
   const { opens, inbound, stillOpen } = desired;

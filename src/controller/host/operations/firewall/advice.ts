@@ -3,19 +3,20 @@
  * reboot, only adds rules, and makes a rule permanent only after it has loaded.
  */
 
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
+import type { Assessment } from '../../../../model/firewall/assess-traffic.ts';
+import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { formatAcceptRule } from '../../../../model/firewall/rule-text.ts';
 import { quote } from '../../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../../transport/shell/render-command.ts';
-import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
-import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { listInstallCommands } from '../install-commands.ts';
 import { findModuleAlternative } from '../kernel-module-packages.ts';
 import { removeDuplicates } from './accept-rules.ts';
-import type { Assessment } from './assess-traffic.ts';
 import { findMissingSupport } from './direct-rule-support.ts';
 import { listAdditions, needsReload } from './firewalld-commands.ts';
-import { hasFirewalldPolicy, isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
-import { formatAcceptRule } from './rule-text.ts';
+import { hasFirewalldPolicy, listFirewalldRules } from './firewalld-rules.ts';
 
 export interface Advice {
   /** Ends with a colon if there are commands. */

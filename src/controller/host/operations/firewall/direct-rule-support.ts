@@ -2,7 +2,7 @@
  * Finds what a host lacks for firewalld's direct rules. If such a rule fails at boot, firewalld loads its stock
  * configuration instead of the host's zones (firewall/core/fw.py). RHEL 10 has the modules in a separate package.
  */
-import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import type { Program } from '../../facts/os-and-architecture.ts';
 

@@ -1,8 +1,8 @@
 /** Builds the firewall-cmd(1) commands that add and remove rules. Each rule is both permanent and active at once. */
 
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 import { FIREWALLD_PENDING_FILE } from '../../../../model/firewall-constants.ts';
 import type { Command } from '../../../transport/shell/command.ts';
-import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
 import { FIREWALLD_POLICY } from './firewalld-rules.ts';
 

@@ -6,13 +6,22 @@
  * - `direct`: a rule that exempts balanced connections from connection tracking. firewalld drops INVALID packets before
  *   any zone or policy sees them, which would lose every FIN and every NAT reply.
  */
-import type { FirewallAcceptRule, InboundTraffic } from '../../desired/desired-host.ts';
+
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
+import {
+  assessPackets,
+  type FirewallView,
+  listArrivingPackets,
+  needsRule,
+  withStates,
+} from '../../../../model/firewall/assess-traffic.ts';
+import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.ts';
+import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { listPackets, type Packet } from '../../../../model/firewall/packet-match.ts';
+import { formatNotrackRule, formatRichRule } from '../../../../model/firewall/rule-text.ts';
+import { tracePacket } from '../../../../model/firewall/trace-packet.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
-import type { PacketFilter } from '../../facts/packet-filter.ts';
-import { assessPackets, type FirewallView, listArrivingPackets, needsRule, withStates } from './assess-traffic.ts';
-import { listPackets, type Packet } from './packet-match.ts';
-import { formatNotrackRule, formatRichRule } from './rule-text.ts';
-import { tracePacket } from './trace-packet.ts';
 
 export const FIREWALLD_POLICY = 'lvsctl';
 
@@ -20,12 +29,6 @@ export const FIREWALLD_POLICY = 'lvsctl';
 export interface CandidateRule {
   readonly rule: FirewallAcceptRule;
   readonly isNeeded: boolean;
-}
-
-/** With the iptables backend, firewalld 1 dispatches in INPUT_ZONES, and firewalld 2 in INPUT_POLICIES. */
-export function isFirewalld({ table, chains }: PacketFilter): boolean {
-  const has = (chain: string): boolean => Object.hasOwn(chains, chain);
-  return table === 'inet firewalld' || (has('INPUT_direct') && (has('INPUT_ZONES') || has('INPUT_POLICIES')));
 }
 
 export function hasFirewalldPolicy(filters: readonly PacketFilter[]): boolean {

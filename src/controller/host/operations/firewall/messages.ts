@@ -3,17 +3,19 @@
 import { getFamily } from '../../../../model/address.ts';
 import { type Finding, hostFinding } from '../../../../model/finding.ts';
 import type { FindingCode } from '../../../../model/finding-table.ts';
-import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
+import type { Assessment } from '../../../../model/firewall/assess-traffic.ts';
+import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { describeTraffic } from '../../../../model/firewall/rule-text.ts';
+import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
-import type { PacketFilter } from '../../facts/packet-filter.ts';
 import { addOtherShares, listOtherShares } from '../cluster-shares.ts';
 import { assessWithoutManagedRules, canOpen, listAcceptRules, listRules } from './accept-rules.ts';
 import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
-import type { Assessment } from './assess-traffic.ts';
 import { canLoad } from './direct-rule-support.ts';
-import { isFirewalld, listFirewalldRules } from './firewalld-rules.ts';
+import { listFirewalldRules } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
-import { describeTraffic } from './rule-text.ts';
 
 /**
  * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,

@@ -3,13 +3,16 @@
  * obsolete ones.
  */
 
+import { buildCloseArguments, type FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
+import { assessFilter } from '../../../../model/firewall/assess-traffic.ts';
+import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
 import type { Command } from '../../../transport/shell/command.ts';
-import type { DesiredHost, FirewallAcceptRule } from '../../desired/desired-host.ts';
-import { buildCloseArguments, buildFirewallScriptFile, isFirewalldRule } from '../../desired/firewall-script.ts';
+import type { DesiredHost } from '../../desired/desired-host.ts';
+import { buildFirewallScriptFile, isFirewalldRule } from '../../desired/firewall-script.ts';
 import { FIREWALL_UNIT } from '../../desired/firewall-unit.ts';
 import { MANAGED_PATHS } from '../../desired/managed-file.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
-import type { PacketFilter } from '../../facts/packet-filter.ts';
 import {
   type Change,
   type Operation,
@@ -18,9 +21,8 @@ import {
   toOperationResult,
 } from '../host-operation-interface.ts';
 import { canOpen, includesRule, listAcceptRules } from './accept-rules.ts';
-import { assessFilter } from './assess-traffic.ts';
 import { buildAddCommands, buildRemoveCommands, needsReload } from './firewalld-commands.ts';
-import { hasFirewalldPolicy, isFirewalld } from './firewalld-rules.ts';
+import { hasFirewalldPolicy } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
 
 /** The rules for iptables and nftables. A script on the host loads them; managed-files.ts has already written it. */

@@ -1,7 +1,7 @@
 /** Compares the firewalld rules that rule-text.ts writes. A host records only the text of a rule that lvsctl added. */
 
 import { isInNetwork, parseAddressRange } from '../../../../model/address.ts';
-import type { FirewallAcceptRule } from '../../desired/desired-host.ts';
+import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 
 /** A condition in the text of a rich rule or a direct rule. A rule without the condition matches every value. */
 interface RuleField {

@@ -1,7 +1,7 @@
 /** Assesses traffic on a host that has only one filter. */
 
 import { adviseAllowing } from '../../../../../src/controller/host/operations/firewall/advice.ts';
-import { assessFilter } from '../../../../../src/controller/host/operations/firewall/assess-traffic.ts';
+import { assessFilter } from '../../../../../src/model/firewall/assess-traffic.ts';
 import { freshFacts } from '../host-facts-fixture.ts';
 
 export function findTraffic(verdict, filter, inbound) {

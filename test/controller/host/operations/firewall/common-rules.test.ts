@@ -1,9 +1,9 @@
 /** Tests common firewall rule sets, from parsing to detecting dropped traffic. */
 import { expect, it } from 'vitest';
-import type { InboundTraffic } from '../../../../../src/controller/host/desired/desired-host.ts';
-import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseNftablesFilter } from '../../../../../src/controller/host/facts/nftables-rules.ts';
-import type { PacketFilter } from '../../../../../src/controller/host/facts/packet-filter.ts';
+import type { InboundTraffic } from '../../../../../src/model/firewall/inbound-traffic.ts';
+import { parseIptablesFilter } from '../../../../../src/model/firewall/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../../../src/model/firewall/nftables-rules.ts';
+import type { PacketFilter } from '../../../../../src/model/firewall/packet-filter.ts';
 import { findTraffic } from './assess.ts';
 
 const WEB = ([4, 6] as const).map((family): InboundTraffic => ({ family, protocol: 'tcp', port: 80, purpose: 'web' }));

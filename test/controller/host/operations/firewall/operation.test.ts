@@ -6,7 +6,6 @@ import type { DesiredHost } from '../../../../../src/controller/host/desired/des
 import { renderFirewallScript } from '../../../../../src/controller/host/desired/firewall-script.ts';
 import { MANAGED_PATHS, RECORD_MARK } from '../../../../../src/controller/host/desired/managed-file.ts';
 import type { HostFacts } from '../../../../../src/controller/host/facts/host-facts.ts';
-import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
 import { parseFirewallRecords } from '../../../../../src/controller/host/facts/parse-applied-settings.ts';
 import { listAcceptRules } from '../../../../../src/controller/host/operations/firewall/accept-rules.ts';
 import {
@@ -18,6 +17,7 @@ import { managedFilesOperation } from '../../../../../src/controller/host/operat
 import { checkPreconditions } from '../../../../../src/controller/host/operations/preconditions.ts';
 import { buildAddOnlyState } from '../../../../../src/controller/host/operations/realserver-update-phases.ts';
 import { renderForDisplay } from '../../../../../src/controller/transport/shell/render-command.ts';
+import { parseIptablesFilter } from '../../../../../src/model/firewall/iptables-rules.ts';
 import { messagesOf } from '../../../../finding-messages.ts';
 import { loadExampleTopology } from '../../desired/example-topologies.ts';
 import { CONTEXT, freshFacts } from '../host-facts-fixture.ts';

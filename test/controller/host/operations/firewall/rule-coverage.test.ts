@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { coversRule } from '../../../../../src/controller/host/operations/firewall/rule-coverage.ts';
-import { formatNotrackRule, formatRichRule } from '../../../../../src/controller/host/operations/firewall/rule-text.ts';
+import { formatNotrackRule, formatRichRule } from '../../../../../src/model/firewall/rule-text.ts';
 
 const HTTP = { family: 4, protocol: 'tcp', port: 80, destination: '10.0.0.1' };
 const REPLY = { family: 4, protocol: 'tcp', port: 80, forwarded: { from: '10.0.1.1' } };

@@ -1,18 +1,21 @@
 /** Lists the traffic of clients and realservers that a director's firewall must accept. */
 
-import { type Address, getFamily } from '../../../model/address.ts';
-import { listBgpSessions } from '../../../model/config/bgp.ts';
-import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
-import { listFtpPorts } from '../../../model/config/ftp-helper.ts';
-import type { Listener } from '../../../model/config/listen-address-schema.ts';
-import { acceptsPort } from '../../../model/config/listeners.ts';
-import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
-import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
-import type { InboundTraffic } from './desired-host.ts';
-import { toTrafficPorts } from './traffic-ports.ts';
-import { findVipInterface } from './vip-health-check-settings.ts';
-import { findVirtualInterfaceForVip, type InstanceMembership, listVirtualInterfaces } from './virtual-mac.ts';
+import { type Address, getFamily } from '../address.ts';
+import { listBgpSessions } from '../config/bgp.ts';
+import type { Config, DirectorConfig } from '../config/config.ts';
+import { keepsConntrackEntries, listUntrackedListeners } from '../config/connection-tracking.ts';
+import {
+  findVipInterface,
+  findVirtualInterfaceForVip,
+  type InstanceMembership,
+  listVirtualInterfaces,
+} from '../config/director-interfaces.ts';
+import { listFtpPorts } from '../config/ftp-helper.ts';
+import type { Listener } from '../config/listen-address-schema.ts';
+import { acceptsPort } from '../config/listeners.ts';
+import { listMasqueradedAddresses } from '../config/masquerading.ts';
+import type { ServiceConfig } from '../config/virtual-service.ts';
+import { type InboundTraffic, toTrafficPorts } from './inbound-traffic.ts';
 
 export function listClientTraffic(
   config: Config,

@@ -1,5 +1,5 @@
 /** Parses the NAT rules in the output of `nft -j list table` (libnftables-json(5)). */
-import { parseAddress } from '../../../model/address.ts';
+import { parseAddress } from '../address.ts';
 import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-rule.ts';
 import {
   FAMILIES,

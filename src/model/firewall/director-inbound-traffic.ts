@@ -1,17 +1,17 @@
 /** Lists the traffic that a director's firewall must accept, both incoming and forwarded. */
 
-import { getFamily } from '../../../model/address.ts';
-import { type BgpSession, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
-import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { getSyncInterface, isSyncActive } from '../../../model/config/connection-sync.ts';
-import { listTranslatedAddresses } from '../../../model/config/connection-tracking.ts';
-import { getMetricsEndpoint } from '../../../model/config/metrics-endpoint.ts';
-import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
-import type { InboundTraffic } from './desired-host.ts';
+import { type Family, getFamily } from '../address.ts';
+import { type BgpSession, listAnnouncedVips, listBgpSessions } from '../config/bgp.ts';
+import type { Config, DirectorConfig } from '../config/config.ts';
+import { getSyncInterface, isSyncActive } from '../config/connection-sync.ts';
+import { listTranslatedAddresses } from '../config/connection-tracking.ts';
+import type { InstanceMembership } from '../config/director-interfaces.ts';
+import { getMetricsEndpoint } from '../config/metrics-endpoint.ts';
+import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../config/peer-sync-settings.ts';
+import { listInPathProbes, PROBE_PORTS } from '../config/via-vip-probes.ts';
 import { listClientTraffic, listForwardedTraffic } from './director-service-traffic.ts';
 import { listIcmpErrorTraffic } from './icmp-error-traffic.ts';
-import { listInPathReplyTraffic } from './vip-health-check-settings.ts';
-import type { InstanceMembership } from './virtual-mac.ts';
+import type { InboundTraffic } from './inbound-traffic.ts';
 
 /** ICMPv6 types for neighbour discovery (RFC 4861 section 4). An IPv6 VIP is unreachable without them. */
 const NEIGHBOUR_SOLICITATION = 135;
@@ -146,4 +146,30 @@ function listMetricsTraffic(config: Config, { name }: DirectorConfig): InboundTr
       purpose: 'metrics',
     },
   ];
+}
+
+/**
+ * Lists the replies to health checks with `via: vip`, which the director's firewall must accept. The requests go
+ * through IPVS and bypass connection tracking, so the firewall sees the replies as INVALID.
+ */
+export function listInPathReplyTraffic({ services }: Config): InboundTraffic[] {
+  const protocols = listInPathProbes(services).map(({ path: { family }, endpoint: { protocol } }) => ({
+    family,
+    protocol,
+  }));
+  const distinct = new Map(protocols.map((entry) => [`${entry.family} ${entry.protocol}`, entry]));
+  return [...distinct.values()].map(({ family, protocol }) => describeProbeReplies(family, protocol));
+}
+
+export function describeProbeReplies(family: Family, protocol: InboundTraffic['protocol']): InboundTraffic {
+  const { first: port, last: lastPort } = PROBE_PORTS;
+  return {
+    family,
+    protocol,
+    port,
+    lastPort,
+    halfSeen: true,
+    isReply: true,
+    purpose: 'replies to checks with via: vip',
+  };
 }

@@ -1,5 +1,5 @@
 /** Converts the match expressions of nftables rules to conditions (libnftables-json(5)). */
-import { type AddressRange, parseAddressRange } from '../../../model/address.ts';
+import { type AddressRange, parseAddressRange } from '../address.ts';
 import { getObject, isObject, parseRanges } from './nftables-json.ts';
 import {
   type Condition,

@@ -1,12 +1,15 @@
 /** Decides whether a firewall lets the required traffic pass. What lvsctl cannot decide is `unknown`, never `open`. */
-import type { InboundTraffic } from '../../desired/desired-host.ts';
-import type { HostFacts } from '../../facts/host-facts.ts';
-import type { FilterRule, PacketFilter } from '../../facts/packet-filter.ts';
+
+import type { Address } from '../address.ts';
+import type { InboundTraffic } from './inbound-traffic.ts';
+import type { FilterRule, PacketFilter } from './packet-filter.ts';
 import { listPackets, matchCondition, type Packet } from './packet-match.ts';
+import type { FirewallFacts } from './parse-listing.ts';
 import { matchRule, type Outcome, tracePacket } from './trace-packet.ts';
 
-export interface FirewallView extends Pick<HostFacts, 'firewall'> {
-  readonly network: Pick<HostFacts['network'], 'addresses'>;
+export interface FirewallView {
+  readonly firewall: FirewallFacts;
+  readonly network: { readonly addresses: readonly { readonly address: Address; readonly device: string }[] };
 }
 
 export interface Assessment {

@@ -1,5 +1,5 @@
 /** A common form of the NAT rules of iptables and nftables. */
-import type { Address, Family } from '../../../model/address.ts';
+import type { Address, Family } from '../address.ts';
 import type { Jump, PortRange } from './packet-filter.ts';
 
 /** One base chain of type nat on the prerouting hook, with the chains that it can jump to. */

@@ -1,5 +1,5 @@
 /** Parses the output of `iptables -t nat -S` (iptables(8), iptables-extensions(8)). */
-import { parseAddress } from '../../../model/address.ts';
+import { parseAddress } from '../address.ts';
 import { type Option, parseOptions, parsePorts, splitWords } from './iptables-rules.ts';
 import type { NatCondition, NatMatch, NatRule, NatTable } from './nat-rule.ts';
 import { normalizeProtocol } from './packet-filter.ts';

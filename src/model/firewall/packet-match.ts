@@ -6,9 +6,9 @@ import {
   isInNetwork,
   isMulticast,
   parseAddressRange,
-} from '../../../../model/address.ts';
-import type { InboundTraffic } from '../../desired/desired-host.ts';
-import type { Condition, NameField, PortRange, RangeField } from '../../facts/packet-filter.ts';
+} from '../address.ts';
+import type { InboundTraffic } from './inbound-traffic.ts';
+import type { Condition, NameField, PortRange, RangeField } from './packet-filter.ts';
 
 /** Each field lists the values that the packet may have. null means that nothing is known about the field. */
 export interface Packet {

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { firewallFact } from '../../../../src/controller/host/facts/firewall.ts';
-import { findCapture } from '../../../../src/controller/host/operations/captured-traffic.ts';
-import { listPathWarnings } from '../../../../src/controller/judge/plan/path-warnings.ts';
-import { messagesOf } from '../../../finding-messages.ts';
-import { loadExampleTopology } from '../desired/example-topologies.ts';
-import { address, freshFacts } from './host-facts-fixture.ts';
+import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-desired-state.ts';
+import { firewallFact } from '../../../src/controller/host/facts/firewall.ts';
+import { listPathWarnings } from '../../../src/controller/judge/plan/path-warnings.ts';
+import { findCapture } from '../../../src/model/firewall/captured-traffic.ts';
+import { loadExampleTopology } from '../../controller/host/desired/example-topologies.ts';
+import { address, freshFacts } from '../../controller/host/operations/host-facts-fixture.ts';
+import { messagesOf } from '../../finding-messages.ts';
 
 /** Printed by iptables 1.8.9, after the heading of the fact. iptables-nft prints the same. */
 const { natTables } = firewallFact.parse(`table iptables-legacy nat

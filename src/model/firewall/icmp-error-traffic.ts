@@ -2,7 +2,7 @@
  * Lists the ICMP errors that a host must accept for its services. A router on a path with a small MTU sends them to the
  * VIP, and IPVS passes them on to the realserver. Without them, large answers never arrive (RFC 1191, RFC 8201).
  */
-import type { InboundTraffic } from './desired-host.ts';
+import type { InboundTraffic } from './inbound-traffic.ts';
 
 /** "Destination unreachable", which includes "fragmentation needed", and "packet too big". */
 const ERRORS = { 4: { protocol: 'icmp', port: 3 }, 6: { protocol: 'icmpv6', port: 2 } } as const;

@@ -1,5 +1,5 @@
 /** Follows a packet through the chains of a filter. A rule that may or may not match is followed both ways. */
-import type { FilterRule, Jump, PacketFilter } from '../../facts/packet-filter.ts';
+import type { FilterRule, Jump, PacketFilter } from './packet-filter.ts';
 import { type Match, matchCondition, type Packet } from './packet-match.ts';
 
 /** `drop-invalid` is a drop by a rule that tests for the conntrack state INVALID. */

@@ -1,7 +1,7 @@
 /** Writes the required traffic as text for an operator, and as rules for iptables, nftables and firewalld. */
 
-import { QUOTED_PORT_EXPRESSIONS } from '../../../../model/firewall-constants.ts';
-import type { InboundTraffic } from '../../desired/desired-host.ts';
+import { QUOTED_PORT_EXPRESSIONS } from '../firewall-constants.ts';
+import type { InboundTraffic } from './inbound-traffic.ts';
 
 const PROTOCOL_NUMBERS: Readonly<Record<string, string>> = { vrrp: '112', ah: '51', ipip: '4', ipv6: '41', gre: '47' };
 

@@ -1,5 +1,5 @@
 /** Reads values from the JSON output of nft (libnftables-json(5)). */
-import type { Family } from '../../../model/address.ts';
+import type { Family } from '../address.ts';
 import { type PortRange, requireAll } from './packet-filter.ts';
 
 export const FAMILIES: Readonly<Record<string, readonly Family[]>> = { ip: [4], ip6: [6], inet: [4, 6] };

@@ -2,7 +2,7 @@
  * A model of firewall rules that describes both iptables and nftables. The rules matter for LVS traffic, because the
  * INPUT chain sees packets before IPVS does.
  */
-import type { AddressRange, Family } from '../../../model/address.ts';
+import type { AddressRange, Family } from '../address.ts';
 
 /** A base chain, with the chains of the same table that it may jump to. */
 export interface PacketFilter {
@@ -93,4 +93,10 @@ export function normalizeProtocol(protocol: string | number): string {
 /** Returns the values, or null if one of them could not be parsed. */
 export function requireAll<Value>(values: readonly (Value | undefined)[]): Value[] | null {
   return values.includes(undefined) ? null : values.filter((value) => value !== undefined);
+}
+
+/** With the iptables backend, firewalld 1 dispatches in INPUT_ZONES, and firewalld 2 in INPUT_POLICIES. */
+export function isFirewalld({ table, chains }: PacketFilter): boolean {
+  const has = (chain: string): boolean => Object.hasOwn(chains, chain);
+  return table === 'inet firewalld' || (has('INPUT_direct') && (has('INPUT_ZONES') || has('INPUT_POLICIES')));
 }

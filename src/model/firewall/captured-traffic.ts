@@ -10,8 +10,8 @@ import {
   getFamily,
   isInNetwork,
   parseAddress,
-} from '../../../model/address.ts';
-import type { NatCondition, NatRule, NatTable } from '../facts/nat-rule.ts';
+} from '../address.ts';
+import type { NatCondition, NatRule, NatTable } from './nat-rule.ts';
 
 /** The first packet of a connection to a local address. */
 export interface IncomingRequest {

@@ -1,8 +1,8 @@
 /** Parses a table from the output of `iptables -S` (iptables(8), iptables-extensions(8)). */
 
-import type { Family } from '../../../model/address.ts';
-import { parseAddressRange } from '../../../model/address.ts';
-import { QUOTED_PORT_EXPRESSIONS } from '../../../model/firewall-constants.ts';
+import type { Family } from '../address.ts';
+import { parseAddressRange } from '../address.ts';
+import { QUOTED_PORT_EXPRESSIONS } from '../firewall-constants.ts';
 import {
   type Condition,
   type FilterRule,

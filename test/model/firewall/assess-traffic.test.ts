@@ -1,12 +1,12 @@
 /** Tests the analysis of iptables and nftables rules. */
 import { describe, expect, it } from 'vitest';
-import type { InboundTraffic } from '../../../../../src/controller/host/desired/desired-host.ts';
-import { parseIptablesFilter } from '../../../../../src/controller/host/facts/iptables-rules.ts';
-import { parseNftablesFilter } from '../../../../../src/controller/host/facts/nftables-rules.ts';
-import type { PacketFilter } from '../../../../../src/controller/host/facts/packet-filter.ts';
-import { describeTraffic } from '../../../../../src/controller/host/operations/firewall/rule-text.ts';
-import type { Address } from '../../../../../src/model/address.ts';
-import { findTraffic, listAcceptCommands } from './assess.ts';
+import type { Address } from '../../../src/model/address.ts';
+import type { InboundTraffic } from '../../../src/model/firewall/inbound-traffic.ts';
+import { parseIptablesFilter } from '../../../src/model/firewall/iptables-rules.ts';
+import { parseNftablesFilter } from '../../../src/model/firewall/nftables-rules.ts';
+import type { PacketFilter } from '../../../src/model/firewall/packet-filter.ts';
+import { describeTraffic } from '../../../src/model/firewall/rule-text.ts';
+import { findTraffic, listAcceptCommands } from '../../controller/host/operations/firewall/assess.ts';
 
 const http: InboundTraffic = { family: 4, protocol: 'tcp', port: 80, purpose: 'service http' };
 const vrrp: InboundTraffic = { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' };
