@@ -12,6 +12,7 @@ import { openAnnouncementNetwork } from './agent/kernel/announcement-network.ts'
 import { openClientTraffic } from './agent/kernel/client-traffic.ts';
 import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
+import { systemHost } from './agent/kernel/host-access.ts';
 import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
 import { createMacResolver, createNeighbourCheck } from './agent/kernel/neighbours.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
@@ -64,6 +65,7 @@ async function serve(): Promise<void> {
       sysctlFile: MANAGED_SYSCTL_FILE,
     },
     {
+      host: systemHost,
       ipvs: openIpvs(rawio),
       firewall: openFirewall(),
       watchMarkRules: createMarkRuleWatcher(rawio),

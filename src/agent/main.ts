@@ -85,7 +85,10 @@ export async function runAgent(
     release: readRunningRelease(import.meta.dirname),
   });
   await supervisor.start();
-  const stopWatchingMarks = system.watchMarkRules(() => supervisor.checkMarks());
+  const stopWatchingMarks = system.watchMarkRules(
+    () => supervisor.checkMarks(),
+    () => supervisor.components.hostMonitor.firewall.onChange(),
+  );
   const control = await startControlServer(paths.socket, supervisor);
   const metrics = new MetricsExporter({ journal, stored: () => supervisor.stored, text: () => supervisor.metrics() });
   void metrics.refresh();

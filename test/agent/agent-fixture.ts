@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemDatagrams } from '../../src/agent/kernel/peer-udp-sockets.ts';
 import { runAgent } from '../../src/agent/main.ts';
+import { FakeHost } from './fake-host.ts';
 import { FakeKernelAgent, type Realserver } from './fake-kernel-agent.ts';
 import { FakeVrrp } from './fake-vrrp.ts';
 import { FakeProbeSockets } from './kernel/fakes/fake-probe-sockets.ts';
@@ -36,6 +37,7 @@ export class AgentFixture extends FakeKernelAgent {
     };
     const system = {
       ...this.kernel,
+      host: new FakeHost(),
       watchMarkRules: (onDeletion: () => void) => this.firewall.watch(onDeletion),
       manager: this.manager,
       datagrams: systemDatagrams,

@@ -27,6 +27,7 @@ export function createView({ checks, table, vrrp, peers, nowMs = 0, stored = nul
       ...table,
     },
     blocks: { isPending: false },
+    stoppedServices: new Map(),
     vrrp: {
       isConnected: true,
       isAlive: true,

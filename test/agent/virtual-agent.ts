@@ -2,6 +2,7 @@
  * Runs a supervisor and its real probes in virtual time (../virtual-clock.ts). Its disk and its network are in memory,
  * so no result depends on the speed of the machine.
  */
+
 import { randomUUID } from 'node:crypto';
 import { duplexPair, PassThrough } from 'node:stream';
 import { memfs } from 'memfs';
@@ -14,6 +15,7 @@ import { systemClock as clock } from '../../src/agent/kernel/clock.ts';
 import { Journal } from '../../src/agent/runtime/journal.ts';
 import { Supervisor } from '../../src/agent/supervisor/supervisor.ts';
 import { runThrough, startVirtualClock } from '../virtual-clock.ts';
+import { FakeHost } from './fake-host.ts';
 import { FakeKernelAgent, type Realserver } from './fake-kernel-agent.ts';
 import { FakeVrrp } from './fake-vrrp.ts';
 import { FakeDatagrams } from './kernel/fakes/fake-datagrams.ts';
@@ -29,6 +31,7 @@ const NO_RESYNC = {
 export class VirtualAgent extends FakeKernelAgent {
   readonly folder = '/state';
   readonly configPath = '/state/config.json';
+  readonly host = new FakeHost();
   readonly sysctlFile = '/state/sysctl.conf';
   readonly fs = memfs({ '/state': null }).fs;
   readonly web: FakeWebServers;
@@ -68,6 +71,7 @@ export class VirtualAgent extends FakeKernelAgent {
         return { exitCode: 0, output: '' };
       },
       runScript: async (script) => void this.commands.push(script),
+      host: this.host,
       findLocalInterfaces: () => new Map(),
       processTable: {},
       readProcessUsage,

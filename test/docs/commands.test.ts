@@ -1,4 +1,5 @@
 /** Checks the commands in the manual against the programs' own definitions. No command runs. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, CommanderError } from 'commander';
@@ -8,6 +9,7 @@ import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { rootCommand } from '../../src/controller/commands/root-command.ts';
 import { splitWords } from '../../src/controller/inventory/ssh-arguments.ts';
 import { explainKey } from '../../src/model/config/explain-keys.ts';
+import { isFindingCode } from '../../src/model/finding-table.ts';
 import { BENCHMARKS } from '../bench/benchmarks.ts';
 import { listBlocks, PAGES, ROOT, read, readProse } from './pages.ts';
 
@@ -31,7 +33,7 @@ function removeActions(command: Command): Command {
 async function checkLvsctl(args: readonly string[], isComplete: boolean) {
   const program = rootCommand();
   for (const { load } of CATALOGUE) program.addCommand(await load());
-  const key = args[0] === 'explain' ? args[1] : undefined;
+  const key = args[0] === 'explain' && !isFindingCode(args[1]) ? args[1] : undefined;
   if (key !== undefined && !PLACEHOLDER.test(key) && explainKey(key).found.length === 0) return `unknown key ${key}`;
   try {
     await removeActions(program).parseAsync([...args], { from: 'user' });

@@ -1,4 +1,5 @@
 /** One simulated machine: its disk, its fake kernel, and the two real programs of the agent. */
+
 import { dirname } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { memfs } from 'memfs';
@@ -9,6 +10,7 @@ import { startVrrpProcess } from '../../src/agent/vrrp/process/main.ts';
 import { OverloadGuard } from '../../src/agent/vrrp/process/overload-guard.ts';
 import { AGENT_PATHS } from '../../src/controller/host/desired/agent-units.ts';
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
+import { FakeHost } from '../agent/fake-host.ts';
 import { FakeAddresses } from '../agent/kernel/fakes/fake-addresses.ts';
 import { FakeAnnouncementNetwork } from '../agent/kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from '../agent/kernel/fakes/fake-closed-connections.ts';
@@ -331,6 +333,7 @@ export class Director {
         );
       },
       listConnections: async () => [],
+      host: new FakeHost(),
       findLocalInterfaces: (vips) => new Map(vips.filter((vip) => this.holds(vip)).map((vip) => [vip, toSegment(vip)])),
       connectVrrp: () => this.#connectVrrp(process),
       createProbe: (spec) => {

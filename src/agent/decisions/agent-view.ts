@@ -19,6 +19,8 @@ export interface AgentView {
   readonly checks: ChecksView;
   readonly table: TableStatus;
   readonly blocks: { readonly isPending: boolean };
+  /** The cause for each service whose traffic the host itself stops. */
+  readonly stoppedServices: ReadonlyMap<string, string>;
   readonly vrrp: {
     readonly isConnected: boolean;
     readonly isAlive: boolean;
@@ -57,6 +59,6 @@ export function hasSilentPeer(view: AgentView): boolean {
 
 /** Returns a view that stays at this moment, for one decision. The supervisor's own view reads each part afresh. */
 export function takeSnapshot(view: AgentView): AgentView {
-  const { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, vrrp, peers, resync } = view;
-  return { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, vrrp, peers, resync };
+  const { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, stoppedServices, vrrp, peers, resync } = view;
+  return { nowMs, wallMs, stored, isOnTrial, checks, table, blocks, stoppedServices, vrrp, peers, resync };
 }

@@ -96,13 +96,15 @@ function findWithdrawalReason(situation: Situation): string | undefined {
   if (peer && findObstacle(obstacles, 'table-failed'))
     return `the IPVS table has errors here, but not on ${peer.director}`;
   const tracker = findObstacle(obstacles, 'tracker-down')?.subject;
-  if (tracker !== undefined && (peer || config.onQuorumLoss === 'withdraw')) return `the tracked ${tracker} is down`;
+  const fault = tracker ? `the tracked ${tracker} is down` : findObstacle(obstacles, 'host-fault')?.subject;
+  const mayLeave = peer !== undefined || config.onQuorumLoss === 'withdraw';
+  if (fault !== undefined && mayLeave) return fault;
   // Standbys are a service's own plan for a failure, so only a peer that does not need them is a reason to withdraw.
   const service = findObstacle(obstacles, 'no-quorum', 'fail-open', ...(peer ? FALLBACKS : []))?.subject;
   if (service === undefined) return undefined;
   if (peer && readRank(situation.view, peer, config.vips).failing === 0)
     return `the checks of service ${service} fail here, but pass on ${peer.director}`;
-  return peer || config.onQuorumLoss === 'withdraw' ? `service ${service} has too few healthy realservers` : undefined;
+  return mayLeave ? `service ${service} has too few healthy realservers` : undefined;
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { Config } from '../../model/config/config.ts';
 import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { memoize } from '../../model/memoize.ts';
-import type { ChecksView, ServiceRating } from '../checks/health/service-rating.ts';
+import type { ServiceRating } from '../checks/health/service-rating.ts';
 import { findRemovingPeer } from '../peer-sync/peer-state.ts';
 import type { TrackerReport } from '../vrrp/protocol/supervisor-messages.ts';
 import type { AgentView } from './agent-view.ts';
@@ -45,10 +45,11 @@ export interface Obstacle {
   readonly kind:
     | keyof typeof DIRECTOR_TESTS
     | keyof typeof SERVICE_TESTS
+    | 'host-fault'
     | 'no-sync-daemon'
     | 'tracker-down'
     | 'tracker-unknown';
-  /** The service, tracker, peer or configuration that it is about. */
+  /** The service, tracker, peer, configuration or cause that it is about. */
   readonly subject?: string;
   /** For a tracker: how much later than this director a peer can notice the same failure. */
   readonly lagMs?: number;
@@ -56,7 +57,7 @@ export interface Obstacle {
 
 /** Returns no obstacle if the director can serve these services. Without any, it lists those that all VIPs have. */
 export function listObstacles(view: AgentView, services: readonly string[] = []): Obstacle[] {
-  const { stored, checks, table } = view;
+  const { stored, table } = view;
   const obstacles: Obstacle[] = [];
   for (const kind of DIRECTOR_KINDS) {
     const found = DIRECTOR_TESTS[kind](view);
@@ -64,10 +65,17 @@ export function listObstacles(view: AgentView, services: readonly string[] = [])
   }
   const needsSync = services.length > 0 && stored !== null && isSyncActive(stored.config);
   if (needsSync && !table.hearsSync) obstacles.push({ kind: 'no-sync-daemon' });
-  return [...obstacles, ...services.flatMap((service) => listServiceObstacles(checks, service))];
+  return [...obstacles, ...services.flatMap((service) => listServiceObstacles(view, service))];
 }
 
-function listServiceObstacles(checks: ChecksView, subject: string): Obstacle[] {
+function listServiceObstacles({ checks, stoppedServices }: AgentView, subject: string): Obstacle[] {
+  const cause = stoppedServices.get(subject);
+  // For its clients, the service is then like one without realservers.
+  if (cause !== undefined)
+    return [
+      { kind: 'host-fault', subject: cause },
+      ...(['degraded', 'no-quorum', 'no-realservers'] as const).map((kind) => ({ kind, subject })),
+    ];
   const rating = checks.getRating(subject);
   return rating.isWell
     ? []

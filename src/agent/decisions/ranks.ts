@@ -135,6 +135,8 @@ function describeShortfall(obstacles: readonly Obstacle[], peer: string): Pick<S
     remedy: `${what} to recover here`,
   });
   if (findObstacle(obstacles, 'table-errors')) return describe('the IPVS table', 'has errors');
+  const fault = findObstacle(obstacles, 'host-fault')?.subject;
+  if (fault !== undefined) return { cause: fault, remedy: 'a repair of this host' };
   if (isSick(obstacles)) return describe(listSubjects(obstacles, 'tracker-down').join(' and '), 'failed');
   const services = listSubjects(obstacles, 'no-quorum', ...FALLBACKS);
   return describe(`the checks of service ${services.join(' and ')}`, 'fail');

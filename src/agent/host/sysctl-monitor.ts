@@ -19,7 +19,6 @@ export interface SysctlMonitorOptions extends Runtime {
   readonly sysctls?: Pick<Sysctls, 'write'>;
 }
 
-const CHECK_INTERVAL_MS = 1_000;
 const CONNTRACK = 'net.ipv4.vs.conntrack';
 
 interface Drift {
@@ -34,7 +33,6 @@ function isIn(list: readonly Drift[]): (drift: Drift) => boolean {
 export class SysctlMonitor {
   readonly #options: SysctlMonitorOptions;
   readonly #read: (name: string) => string | undefined;
-  #dueMs = 0;
   #lastSeen: readonly Drift[] = [];
   #confirmed: readonly Drift[] = [];
 
@@ -45,22 +43,16 @@ export class SysctlMonitor {
   }
 
   /** The values are read again, so that an alarm ends as soon as its value is right. */
-  get alarms(): Finding[] {
-    return this.#confirmed.length === 0
-      ? []
-      : this.#findDrift()
-          .filter(isIn(this.#confirmed))
-          .map(({ alarm }) => alarm);
+  get drifts(): Drift[] {
+    return this.#confirmed.length === 0 ? [] : this.#findDrift().filter(isIn(this.#confirmed));
   }
 
   /**
-   * Compares the sysctls if a check is due. A difference is reported only if two consecutive checks find it, because
+   * Call this about once a second. A difference is reported only if two consecutive checks find it, because
    * `lvsctl apply` writes the file shortly before it sets the values.
    */
   check(): void {
-    const { journal, clock, sysctls } = this.#options;
-    if (clock.now() < this.#dueMs) return;
-    this.#dueMs = clock.now() + CHECK_INTERVAL_MS;
+    const { journal, sysctls } = this.#options;
     const seen = this.#findDrift();
     const confirmed = seen.filter(isIn(this.#lastSeen));
     for (const drift of confirmed) {

@@ -17,16 +17,22 @@ let socket: NetlinkSocket | undefined;
  * @throws Error if the kernel cannot be queried
  */
 export function findLocalInterfaces(addresses: readonly Address[]): ReadonlyMap<Address, string> {
-  // Node.js lists an address with a label, such as eth0:1, under that label.
-  const assigned = Object.entries(networkInterfaces()).flatMap(([label, own = []]) =>
-    own.map(({ address }) => ({ address: parseAddress(address), device: label.replace(/:.*/, '') })),
-  );
+  const assigned = listAddresses();
   return new Map(
     addresses.flatMap((address): [Address, string][] => {
       const devices = assigned.filter((own) => own.address === address).map(({ device }) => device);
       if (devices.length === 0 && !hasLocalRoute(address)) return [];
       return [[address, devices.find((device) => device !== 'lo') ?? 'lo']];
     }),
+  );
+}
+
+export function listAddresses(): { address: Address; device: string }[] {
+  // Node.js lists an address with a label, such as eth0:1, under that label.
+  return Object.entries(networkInterfaces()).flatMap(([label, own = []]) =>
+    own
+      .flatMap(({ address }) => parseAddress(address) ?? [])
+      .map((address) => ({ address, device: label.replace(/:.*/, '') })),
   );
 }
 

@@ -19,6 +19,7 @@ import { HoldManager } from '../failover/takeover-hold-manager.ts';
 import { Trackers } from '../failover/trackers.ts';
 import { VrrpClient, type VrrpClientOptions } from '../failover/vrrp-client.ts';
 import { listMasterVips, VrrpRequests } from '../failover/vrrp-requests.ts';
+import { HostMonitor } from '../host/host-monitor.ts';
 import { SysctlMonitor } from '../host/sysctl-monitor.ts';
 import { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import { ConnectionResetter } from '../ipvs/connection-resetter.ts';
@@ -68,7 +69,7 @@ export class Components {
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;
   readonly temporarySysctls: TemporarySysctls;
-  readonly sysctlMonitor: SysctlMonitor;
+  readonly hostMonitor: HostMonitor;
   readonly localDelivery: LocalDelivery;
   readonly servedListeners: ServedListeners;
   readonly announcer: Announcer;
@@ -87,7 +88,10 @@ export class Components {
     this.temporarySysctls = new TemporarySysctls(options, options.sysctls, `${runtimeFolder}/sysctls.json`, (name) =>
       this.view.stored === null ? undefined : listIpvsSysctls(this.view.stored.config)[name],
     );
-    this.sysctlMonitor = new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name));
+    this.hostMonitor = new HostMonitor(
+      options,
+      new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name)),
+    );
     const { apply, onTrial, onActivated } = events;
     this.activeConfig = new ActiveConfig({ ...options, apply, onTrial, onActivated });
     this.servedListeners = new ServedListeners(options, stateFolder);
@@ -269,6 +273,9 @@ function createView(components: Components, clock: Clock): AgentView {
     },
     get blocks() {
       return { isPending: components.blocks.isPending };
+    },
+    get stoppedServices() {
+      return components.hostMonitor.stopped;
     },
     get vrrp() {
       const { isConnected, isAlive, reported, instances } = components.vrrpClient;

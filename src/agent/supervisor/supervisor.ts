@@ -85,6 +85,7 @@ export class Supervisor {
       ipvsController.stop(isPermanent),
       this.components.blocks.stop(),
       roles.stop(),
+      isPermanent && this.components.hostMonitor.firewall.close(),
       isPermanent && this.#waitForLastSyncMessage(),
     ]);
   }
@@ -215,9 +216,9 @@ export class Supervisor {
     blocks.tick();
     holdManager.expire();
     handOvers.onReconciled();
+    this.components.hostMonitor.check(this.stored);
     roles.updateRoles();
     roles.updateGuard();
-    this.components.sysctlMonitor.check();
     this.components.servedListeners.save();
     this.components.notifications.checkConditions();
     roles.updateReadiness();

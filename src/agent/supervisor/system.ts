@@ -12,6 +12,7 @@ import type { ClientTraffic } from '../kernel/client-traffic.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
 import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Firewall } from '../kernel/firewall.ts';
+import type { HostAccess } from '../kernel/host-access.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { findLocalInterfaces } from '../kernel/local-addresses.ts';
 import type { HasNeighbours, ResolveMacs } from '../kernel/neighbours.ts';
@@ -25,6 +26,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { RunProgram, RunScript } from '../runtime/script-runner.ts';
 
 export interface SupervisorKernel {
+  readonly host: HostAccess;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
   readonly resolveMacs: ResolveMacs;

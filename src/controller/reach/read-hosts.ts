@@ -7,7 +7,7 @@ import { buildHostQuery } from '../host/operations/required-host-facts.ts';
 import { getSystem } from '../system.ts';
 import { extractErrorCause } from '../transport/shell/error-cause.ts';
 import type { ScriptResult, Step } from '../transport/shell/script-step-types.ts';
-import type { Connect, Connection, HostConnection } from '../transport/ssh/connection.ts';
+import type { Connect, Connection, HostConnection, RunOptions } from '../transport/ssh/connection.ts';
 import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
 import { type DirectorRecords, prepareRecordsRead } from './records/director-records.ts';
 
@@ -76,15 +76,13 @@ async function readHost(
  * retried.
  */
 export async function rereadHosts(snapshots: readonly HostSnapshot[], release: string | null): Promise<HostSnapshot[]> {
-  return Promise.all(
-    snapshots.map(async (snapshot) => {
-      if ('failure' in snapshot) return snapshot;
-      const { target, connection } = snapshot;
-      const from = getSystem().wall();
-      const facts = parseHostFacts(target, await connection.runScript(buildReadSteps(target.wanted, release)));
-      return { target, connection, facts, queriedMs: { from, until: getSystem().wall() } };
-    }),
-  );
+  return Promise.all(snapshots.map((own) => ('failure' in own ? own : readFacts(own.target, own.connection, release))));
+}
+
+export async function readFacts(target: Target, connection: Connection, release: string | null, options?: RunOptions) {
+  const from = getSystem().wall();
+  const facts = parseHostFacts(target, await connection.runScript(buildReadSteps(target.wanted, release), options));
+  return { target, connection, facts, queriedMs: { from, until: getSystem().wall() } };
 }
 
 export function buildReadSteps(wanted: DesiredHost, release: string | null): Step[] {

@@ -29,7 +29,7 @@ export function findVipInterface(
 /** A VRRP instance that the director takes part in, and the interface that it uses. */
 export interface InstanceMembership {
   readonly instance: InstanceConfig;
-  readonly speaker: { readonly interface: string };
+  readonly speaker: InstanceConfig['speakers'][number];
 }
 
 export function listVirtualInterfaces(memberships: readonly InstanceMembership[]): string[] {
@@ -51,4 +51,10 @@ export function findVirtualInterfaceForVip(
     return virtualMac.enabled && vip !== undefined && (vip.interface ?? speaker.interface) === speaker.interface;
   });
   return holder === undefined ? null : getVirtualInterfaceName(holder.instance);
+}
+
+export function listMemberships({ instances }: Config, director: string): InstanceMembership[] {
+  return instances.flatMap((instance) =>
+    instance.speakers.flatMap((speaker) => (speaker.director === director ? { instance, speaker } : [])),
+  );
 }

@@ -1,8 +1,15 @@
 /** The shell code that adds chains with accept rules to a host's firewall, and removes them. */
+import type { PacketFilter } from './packet-filter.ts';
 
-/** Returns the name of the lvsctl chain that the `base` chain jumps to. */
-export function getAcceptChainName(base: string): string {
-  return `lvsctl-${base}`;
+/** The owner is the start of a chain's name. lvsctl's chains are saved on the host, and the agent's are not. */
+type Owner = 'lvsctl' | 'lvs-agent';
+
+/** Returns the filter as it would be without the accept rules of these owners. */
+export function withoutChains(filter: PacketFilter, ...owners: Owner[]): PacketFilter {
+  const { base, chains } = filter;
+  const isOwn = (to: string): boolean => owners.some((owner) => to === `${owner}-${base}`);
+  const others = chains[base]?.filter(({ verdict }) => typeof verdict === 'string' || !isOwn(verdict.to));
+  return { ...filter, chains: { ...chains, [base]: others ?? [] } };
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Config, DirectorConfig } from '../config/config.ts';
 import { getSyncInterface, isSyncActive } from '../config/connection-sync.ts';
 import { listTranslatedAddresses } from '../config/connection-tracking.ts';
 import type { InstanceMembership } from '../config/director-interfaces.ts';
+import { listMemberships } from '../config/director-interfaces.ts';
 import { getMetricsEndpoint } from '../config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../config/peer-sync-settings.ts';
 import { listInPathProbes, PROBE_PORTS } from '../config/via-vip-probes.ts';
@@ -27,11 +28,8 @@ const LINK_LOCAL_NETWORK = 'fe80::/10';
  * Lists the traffic that a director's firewall must accept: client requests, traffic between directors, and replies
  * from realservers.
  */
-export function listDirectorInboundTraffic(
-  config: Config,
-  memberships: readonly InstanceMembership[],
-  director: DirectorConfig,
-): InboundTraffic[] {
+export function listDirectorInboundTraffic(config: Config, director: DirectorConfig): InboundTraffic[] {
+  const memberships = listMemberships(config, director.name);
   const holdsIpv6 =
     memberships.some(({ instance }) => instance.family === 6) ||
     director.vips.some(({ address }) => getFamily(address) === 6) ||

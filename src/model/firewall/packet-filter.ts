@@ -100,3 +100,9 @@ export function isFirewalld({ table, chains }: PacketFilter): boolean {
   const has = (chain: string): boolean => Object.hasOwn(chains, chain);
   return table === 'inet firewalld' || (has('INPUT_direct') && (has('INPUT_ZONES') || has('INPUT_POLICIES')));
 }
+
+export function formatFilter(filter: PacketFilter): string {
+  const { program, table, base, hook } = filter;
+  if (isFirewalld(filter)) return hook === 'forward' ? 'firewalld, forwarding' : 'firewalld';
+  return program === 'nft' ? `nftables, table ${table}, chain ${base}` : `${program}, chain ${base}`;
+}

@@ -21,6 +21,7 @@ export const EVENT_CODES = {
   'agent.state_read_failed': 'A state file is unreadable or has invalid entries. The original was set aside.',
   'agent.state_write_failed': 'A state file could not be written. The change is in effect, and the agent will retry.',
   'agent.state_write_recovered': 'A state file that could not be written is saved now.',
+  'agent.host_fault': "The host's firewall stops required traffic, or the agent has opened it.",
   'agent.sysctl_drifted': 'A sysctl that affects traffic no longer has the value that `lvsctl apply` set.',
   'agent.sysctl_write_failed': 'A temporary sysctl value could not be set or restored.',
 

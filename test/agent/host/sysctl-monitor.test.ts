@@ -2,7 +2,6 @@ import { beforeEach, expect, it } from 'vitest';
 import { SysctlMonitor } from '../../../src/agent/host/sysctl-monitor.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
 import { renderSysctlFile } from '../../../src/controller/host/desired/build-managed-files.ts';
-import { messagesOf } from '../../finding-messages.ts';
 import { runUntil } from '../../virtual-clock.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -25,16 +24,14 @@ beforeEach(() => {
 
 function createMonitor(path = agent.sysctlFile) {
   const lines: string[] = [];
-  let nowMs = 0;
   const journal = new Journal((line) => lines.push(line), Date.now);
   const monitor = new SysctlMonitor(
-    createRuntime({ fs: agent.fs, sysctlFile: path, sysctls: agent.sysctls, journal, clock: { now: () => nowMs } }),
+    createRuntime({ fs: agent.fs, sysctlFile: path, sysctls: agent.sysctls, journal }),
     (name) => agent.sysctls.read(name),
   );
   const checkLater = () => {
-    nowMs += 1_000;
     monitor.check();
-    return messagesOf(monitor.alarms).map((alarm) => alarm.split('. Run ')[0]);
+    return monitor.drifts.map(({ alarm }) => alarm.cause);
   };
   return { monitor, lines, checkLater };
 }
@@ -53,7 +50,7 @@ it.each([
   expect([checkLater(), checkLater(), checkLater()]).toEqual([[], [alarm], [alarm]]);
   expect(lines).toEqual([expect.stringContaining('code=agent.sysctl_drifted')]);
   agent.sysctls.values.set(name, SAVED[name]);
-  expect(messagesOf(monitor.alarms)).toEqual([]);
+  expect(monitor.drifts).toEqual([]);
 });
 
 it('ignores a sysctl that is missing or has no known effect on traffic, and a missing file', () => {

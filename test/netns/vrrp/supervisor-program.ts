@@ -12,6 +12,7 @@ import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../../src/agent/kernel/tcp-connector.ts';
 import { runAgent } from '../../../src/agent/main.ts';
+import { FakeHost } from '../../agent/fake-host.ts';
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from '../../agent/kernel/fakes/fake-connection-table.ts';
 import { FakeFirewall } from '../../agent/kernel/fakes/fake-firewall.ts';
@@ -31,6 +32,7 @@ await runAgent(
     sysctlFile: `${values.config}.sysctl`,
   },
   {
+    host: new FakeHost(),
     ipvs: new FakeIpvs(),
     firewall: new FakeFirewall(),
     watchMarkRules: () => () => {},

@@ -4,6 +4,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { getDrainSettings } from '../../../model/config/drain-settings.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { Finding } from '../../../model/finding.ts';
+import { hasCode } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../../model/status/capabilities.ts';
 import type { Trial } from '../../config/active-config.ts';
@@ -136,13 +137,15 @@ export class StateCollector {
   #collectAlarms(): Finding[] {
     const { activeConfig, peerSync, keyRotation, roles, vrrpClient, ipvsController, blocks } = this.#components;
     const { fs, journal, stateFolder, runtimeFolder } = this.#options;
+    const host = this.#components.hostMonitor.alarms;
     return [
-      ...this.#components.sysctlMonitor.alarms,
+      ...host,
       ...toAlarms('agent.rules_failed', [...blocks.alarms, ...ipvsController.settings.alarms]),
       ...journal.alarms,
       ...getSetAsideAlarms(fs, [stateFolder, runtimeFolder]),
       ...getVrrpAlarms(vrrpClient, activeConfig.stored),
-      ...peerSync.alarms(),
+      // A moved address silences the peers, and their alarms would blame the port.
+      ...(host.some((own) => hasCode(own, 'host.address_missing')) ? [] : peerSync.alarms()),
       ...toAlarms('agent.resync_failed', this.#components.resync.alarms),
       ...roles.alarms,
       ...keyRotation.alarms(),

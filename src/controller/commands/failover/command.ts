@@ -32,7 +32,7 @@ import {
 import type { HandOverResult } from '../../steps/failover/hand-over-result.ts';
 import { findTakenRoles, listPreemptionWarnings } from '../../steps/failover/taken-roles.ts';
 import { handOverWithTest } from '../../steps/failover/tested-hand-over.ts';
-import { requireWorkingPaths, verifyFailover } from '../../steps/failover/verify-failover.ts';
+import { requireFitTargets, verifyFailover } from '../../steps/failover/verify-failover.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { lockDirectors } from '../context/lock-failure.ts';
@@ -170,7 +170,7 @@ async function moveRoles(
   const views = await pool.poll();
   const plan = await translatePlanErrors(async () => {
     const planned = planFailover(config, views, request);
-    if (!request.force) await requireWorkingPaths(access, views, planned.moves);
+    for (const text of request.force ? [] : await requireFitTargets(access, views, planned.moves)) output.warn(text);
     return planned;
   });
   const done = await handOverAll(config, pool.agents(), plan, context);

@@ -1,8 +1,10 @@
 /** `lvsctl announce`: returns a withdrawn director to service. */
+
 import { Command } from 'commander';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { findOwnFailures, summarizeFailures } from '../../jobs/maintain/maintenance-verifier.ts';
-import { verifyCluster, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
+import { surveyCluster } from '../../judge/diagnose/examine-directors.ts';
+import { verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -60,7 +62,7 @@ export function announceCommand(): Command {
 async function requireWorkingDirector({ access, state, doing, stopping }: AnnouncerSession): Promise<void> {
   const { director } = state;
   doing('verifying the director');
-  const { findings } = await verifyCluster(access, { isAwaited: (finding) => finding.director === director });
+  const { findings } = await surveyCluster(access, { isAwaited: (finding) => finding.director === director });
   if (stopping()) throw new Failure(EXIT.interrupted, 'interrupted: nothing was changed');
   // A fault of the whole cluster, such as a VIP that no director announces, is no reason to stay out.
   const problem = summarizeFailures(findOwnFailures(findings, director).filter((own) => own.director === director));

@@ -1,8 +1,10 @@
 /** `lvsctl withdraw`: makes the routers send the traffic of one director to the others. */
+
 import { Command } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
-import { readDirectors, verifyCluster, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
+import { surveyCluster } from '../../judge/diagnose/examine-directors.ts';
+import { readDirectors, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
@@ -110,7 +112,7 @@ async function withdraw(session: AnnouncerSession, { reason, ...settings }: Sett
 async function requireSuccessors({ access, state, doing, stopping }: AnnouncerSession): Promise<void> {
   const { director } = state;
   doing('verifying the other directors');
-  const { findings, views } = await verifyCluster(access, { isAwaited: () => false });
+  const { findings, views } = await surveyCluster(access, { isAwaited: () => false });
   if (stopping()) throw new Failure(EXIT.interrupted, 'interrupted: nothing was changed');
   const own = findReadState(views, director) ?? state;
   const objections = findTemporaryWithdrawalObjections(access.config, own, views, findings);

@@ -15,11 +15,13 @@ import { buildRealserverRequirements } from './realserver-state.ts';
  * Returns the desired state of every host that lvsctl logs in to: first the directors, then the managed realservers,
  * each in topology order.
  */
-export function buildDesiredHosts(config: Config): DesiredHost[] {
+export function buildDesiredHosts(config: Config, only?: readonly string[]): DesiredHost[] {
   const managed = config.realservers.filter(({ unmanaged }) => !unmanaged);
   const names = new Set([...config.directors, ...managed].map(({ name }) => name));
   const identity = { formerName: null, addresses: listClusterAddresses(config) };
-  return [...names].map((name) => buildDesiredHost(config, identity, name));
+  return [...names]
+    .filter((name) => only?.includes(name) ?? true)
+    .map((name) => buildDesiredHost(config, identity, name));
 }
 
 /** Lists the addresses of a cluster that lvsctl configures on realservers, as VIPs or as gateways. */

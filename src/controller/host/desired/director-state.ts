@@ -5,7 +5,7 @@ import { BFD_PORT_RANGE, LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } f
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
 import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
 import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
-import { listVirtualInterfaces } from '../../../model/config/director-interfaces.ts';
+import { listMemberships, listVirtualInterfaces } from '../../../model/config/director-interfaces.ts';
 import { acceptsTcpPort, FTP_PORT, listHelperPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-key.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
@@ -20,6 +20,7 @@ import { getReservedMarks, listInPathProbes } from '../../../model/config/via-vi
 import { countDestinations, type ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
+import { FORWARDING_SYSCTLS, needsForwarding } from '../../../model/firewall/director-faults.ts';
 import { listDirectorInboundTraffic } from '../../../model/firewall/director-inbound-traffic.ts';
 import type { InboundTraffic } from '../../../model/firewall/inbound-traffic.ts';
 import { serializeAgentConfig } from './agent-config.ts';
@@ -41,10 +42,7 @@ export interface DirectorRequirements {
 export function buildDirectorRequirements(shared: Config, director: DirectorConfig): DirectorRequirements {
   const config = selectDirectorConfig(shared, director.name);
   const usesIpvs = config.services.length > 0;
-  const instances = config.instances.flatMap((instance) => {
-    const speaker = instance.speakers.find((candidate) => candidate.director === director.name);
-    return speaker === undefined ? [] : [{ instance, speaker }];
-  });
+  const instances = listMemberships(config, director.name);
   const commands = listDirectorCommands(config, director.name);
   const notes = listLayoutNotes(config);
   const virtual = listVirtualInterfaces(instances);
@@ -62,7 +60,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       ...buildCommandSysctls(commands),
       ...director.sysctl,
     },
-    inbound: listDirectorInboundTraffic(config, instances, director),
+    inbound: listDirectorInboundTraffic(config, director),
     director: {
       usesIpvs,
       kernelRequirements: listKernelRequirements(config.services),
@@ -169,9 +167,6 @@ function listMarkingModules(services: Config['services']): string[] {
   ];
 }
 
-/** The sysctl that enables IP forwarding, by address family. */
-export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
-
 function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<string, string> {
   const interfaces = [...new Set(director.dips.map((dip) => dip.interface.replaceAll('.', '/')))];
   return {
@@ -202,10 +197,9 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
 
 /** Returns the address families in which the director forwards packets from realservers. */
 function listForwardedFamilies(config: Config): Family[] {
-  const translated = config.services.filter(
-    ({ mode, sorry }) => mode === 'nat' || (sorry?.kind === 'host' && sorry.mode === 'nat'),
-  );
-  return [...new Set([...translated.map(getServiceFamily), ...listMasqueradedFamilies(config)])].sort();
+  return [
+    ...new Set([...config.services.filter(needsForwarding).map(getServiceFamily), ...listMasqueradedFamilies(config)]),
+  ].sort();
 }
 
 function listMasqueradedFamilies(config: Config): Family[] {

@@ -2,6 +2,7 @@
 
 import { isLinkLocal } from '../../../model/address.ts';
 import { type Finding, hostFinding } from '../../../model/finding.ts';
+import { findMovedAddress } from '../../../model/firewall/director-faults.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { KernelRequirement } from '../desired/kernel-requirements.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
@@ -82,17 +83,7 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent }: 
           ),
         ]),
     ...checkConflictingServices(desired, units),
-    ...(desired.director?.interfaces ?? []).flatMap(({ name, address }) =>
-      network.addresses.some((hostAddress) => hostAddress.device === name && hostAddress.address === address)
-        ? []
-        : [
-            hostFinding(
-              'host.address_missing',
-              `the topology expects ${address} on ${name}, but the interface does not have that address`,
-              `Correct \`dip\` in the topology, or add the address to the host's network configuration.`,
-            ),
-          ],
-    ),
+    ...(desired.director?.interfaces ?? []).flatMap((dip) => findMovedAddress(dip, network.addresses)),
   ];
 }
 

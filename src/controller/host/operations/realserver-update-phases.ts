@@ -5,9 +5,9 @@
  * 3. Obsolete settings are removed, when no director sends traffic that needs them.
  */
 
+import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import { addReturnPorts, mergeNetworks } from '../desired/combine-networks.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
-import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { omitOtherShares } from './cluster-shares.ts';
 

@@ -1,10 +1,10 @@
 /** Specifies which information must be read from a host before its changes can be planned. */
 
 import { getFamily } from '../../../model/address.ts';
+import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, UNCONFINED_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
 import { BIRD_SUFFIXES, BIRD_UNIT } from '../desired/bird-config.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
-import { FORWARDING_SYSCTLS } from '../desired/director-state.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
 import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import { chooseOffSegmentClient } from '../desired/off-segment-client.ts';

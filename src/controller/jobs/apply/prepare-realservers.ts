@@ -2,8 +2,8 @@
  * Adds the new settings to a realserver before the directors use them. Removes added VIPs after an address conflict.
  */
 import { getFamily } from '../../../model/address.ts';
+import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import type { ReturnRoute } from '../../host/desired/desired-host.ts';
-import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { buildAddOnlyState, buildReturnRouteState } from '../../host/operations/realserver-update-phases.ts';
 import { convergeHost, type HostRun, type Run } from '../../steps/run/run.ts';

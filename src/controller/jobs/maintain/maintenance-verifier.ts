@@ -1,14 +1,10 @@
 /** Uses the cluster verification to decide whether a host may return to service after maintenance. */
 
 import type { Finding, VerificationReport } from '../../../model/finding.ts';
+import { surveyCluster } from '../../judge/diagnose/examine-directors.ts';
 import { formatMerged, mergeFindings } from '../../judge/verify/merge-findings.ts';
 import { isUnanswered } from '../../judge/verify/verdict.ts';
-import {
-  type ClusterAccess,
-  verifyCluster,
-  verifyClusterPaths,
-  verifyOutcome,
-} from '../../judge/verify/verify-cluster.ts';
+import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
 
 export interface MaintenanceVerifier {
@@ -31,7 +27,7 @@ export type WithAccess = <Result>(
 ) => Promise<Result>;
 
 export function createMaintenanceVerifier(withAccess: WithAccess): MaintenanceVerifier {
-  const listFindings = () => withAccess(null, async (access) => (await verifyCluster(access)).findings);
+  const listFindings = () => withAccess(null, async (access) => (await surveyCluster(access)).findings);
   return {
     listFindings,
     verifyRealserver: (target) => withAccess([target.realserver], (access) => verifyDrainedRealserver(access, target)),

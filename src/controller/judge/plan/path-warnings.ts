@@ -7,7 +7,7 @@ import { type Address, getFamily } from '../../../model/address.ts';
 import { type Finding, hostFinding } from '../../../model/finding.ts';
 import { assessFilter } from '../../../model/firewall/assess-traffic.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from '../../../model/firewall/captured-traffic.ts';
-import { FORWARDING_SYSCTLS } from '../../host/desired/director-state.ts';
+import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import { isKernelBefore } from '../../host/operations/kernel-version.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 

@@ -141,26 +141,16 @@ function planHost(
   const { wanted } = snapshot.target;
   const context = buildHostContext(snapshot.facts, shared);
   const { changes, steps, reasons } = planHostChanges(wanted, snapshot.facts, context);
-  const problems = [
+  const findings = [
     ...checkPrograms(wanted, snapshot.facts, context.release),
-    ...checkPreconditions(wanted, snapshot.facts, shared.firewall),
     ...checkFileSizes(buildDesiredFiles(wanted, snapshot.facts, context)),
     ...findReleaseProblem(wanted, snapshot.facts, shared),
     ...(wanted.director ? listPinProblems(shared.pins) : []),
+    ...inspectHost(wanted, snapshot.facts, shared.firewall),
     ...[clocks.get(wanted.host) ?? []].flat(),
+    ...listVrrpUnitWarnings(wanted, snapshot.facts, context),
+    ...listPathWarnings(snapshot, directors),
   ];
-  const warnings = [
-    listConflictWarnings,
-    listBgpWarnings,
-    listMissingRipWarnings,
-    listVrrpFaultWarnings,
-    listCommandWarnings,
-    listConnectionTableWarnings,
-    ...(shared.firewall === 'ignore' ? [] : [listFirewallWarnings]),
-    listSysctlFileWarnings,
-    listUnnamedShareWarnings,
-    listVrrpUnitWarnings,
-  ].flatMap((findWarnings) => findWarnings(wanted, snapshot.facts, context));
   const unmanaged = wanted.director !== null && isKeepalivedRunning(snapshot.facts);
   const cleanUps = wanted.director === null ? [] : listCleanUpChanges(shared.removed);
   const marked = [...listPinChanges(shared.pins, snapshot), ...changes, ...cleanUps];
@@ -171,11 +161,27 @@ function planHost(
     steps,
     files: listFileChanges(wanted, snapshot.facts, context),
     reasons,
-    ...gradeFindings([...problems, ...warnings, ...listPathWarnings(snapshot, directors)]),
+    ...gradeFindings(findings),
     unmanaged,
     isNew: !Object.values(snapshot.facts.files).some(({ managed }) => managed !== null),
     failure: null,
   };
+}
+
+/** Runs the rules that need only the host's facts. They also run before a director gets traffic. */
+export function inspectHost(wanted: DesiredHost, facts: HostFacts, firewall: FirewallMode): Finding[] {
+  const rules = [
+    listConflictWarnings,
+    listBgpWarnings,
+    listMissingRipWarnings,
+    listVrrpFaultWarnings,
+    listCommandWarnings,
+    listConnectionTableWarnings,
+    ...(firewall === 'ignore' ? [] : [listFirewallWarnings]),
+    listSysctlFileWarnings,
+    listUnnamedShareWarnings,
+  ];
+  return [...checkPreconditions(wanted, facts, firewall), ...rules.flatMap((rule) => rule(wanted, facts))];
 }
 
 export function buildHostContext({ system }: HostFacts, shared: ClusterContext): OperationContext {

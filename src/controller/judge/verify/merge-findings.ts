@@ -27,6 +27,7 @@ const CONSEQUENCES: readonly (readonly [cause: FindingCode, hides: readonly Find
   ['host.address_missing', [...SILENCE, 'state.fault', 'host.vrrp_fault', 'state.sync_off', 'agent.table_error'], host],
   ['host.address_missing', SILENCE, host, peer],
   ['host.firewall_blocks', ['path.handshakes_failed', 'path.handshakes_stalled'], service],
+  ['path.traffic_captured', ['host.traffic_captured'], service],
   ['state.peer_not_heard', ['agent.peer_silent'], link],
   ['state.agent_unreadable', ['agent.peer_silent'], host, peer],
   ['state.table_not_programmed', ['agent.table_error'], host],

@@ -13,6 +13,9 @@ const FIXED_DELAYS_MS: Readonly<Partial<Record<FindingCode, number>>> = {
   // Most commands that fail do so at once. `failover` and `maintain` have their own, longer wait.
   'state.master_command_pending': 10_000,
   'state.confirm_denied': 30_000,
+  // The agent pauses between two scans of the firewall.
+  'host.firewall_blocks': 20_000,
+  'host.traffic_captured': 20_000,
   // A BGP session needs a few seconds after a reset. A joining director also waits for its link, checks and resync.
   'state.announcement_pending': 60_000,
   'state.not_announced': 20_000,

@@ -59,7 +59,7 @@ export class UnfitTargetError extends FailoverRefusedError {
     { instances, from, to }: Pick<FailoverMove, 'instances' | 'from' | 'to'>,
     objections: readonly Finding[],
   ) {
-    const causes = objections.slice(0, MAX_QUOTED_OBJECTIONS).map(({ message }) => message);
+    const causes = [...new Set(objections.map(({ message }) => message))].slice(0, MAX_QUOTED_OBJECTIONS);
     super(
       `failover of ${formatInstanceNames(instances)} refused, ${from} stays MASTER because ${to} cannot serve the clients: ${causes.join('; ')}`,
       [...new Set(objections.slice(0, MAX_QUOTED_OBJECTIONS).flatMap(({ hints }) => hints))],

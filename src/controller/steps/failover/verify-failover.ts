@@ -1,29 +1,45 @@
 /** The verification before and after a planned failover. */
 
-import type { VerificationReport } from '../../../model/finding.ts';
+import type { Finding, VerificationReport } from '../../../model/finding.ts';
 import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
+import { examineDirectors } from '../../judge/diagnose/examine-directors.ts';
+import { formatMerged, mergeFindings } from '../../judge/verify/merge-findings.ts';
 import { findTargetObjections, listMovingServices } from '../../judge/verify/target-objections.ts';
 import { type ClusterAccess, verifyClusterPaths, verifyOutcome } from '../../judge/verify/verify-cluster.ts';
 import type { FailoverMove } from './failover-move.ts';
 import { UnfitTargetError } from './failover-plan.ts';
 
 /**
- * Tests the paths through both directors of each move. The plan has already judged their states.
- * @throws UnfitTargetError if a path works through the MASTER but not through the target
+ * Examines both directors of each move, and tests the paths through them. The plan has already judged their states.
+ * @returns the warnings about the targets
+ * @throws UnfitTargetError if the target has a fault that the MASTER does not have
  */
-export async function requireWorkingPaths(
+export async function requireFitTargets(
   access: ClusterAccess,
   views: readonly DirectorView[],
   moves: readonly FailoverMove[],
-): Promise<void> {
+): Promise<string[]> {
   const findings = await verifyClusterPaths(
     access,
     selectPaths(access, moves, ({ from, to }) => [from, to]),
   );
-  for (const move of moves) {
-    const objections = findTargetObjections(access.config, move, { findings, views });
-    if (objections.length > 0) throw new UnfitTargetError(move, objections);
+  const warnings: Finding[] = [];
+  for (const [, same] of Map.groupBy(moves, ({ from, to }) => `${from} ${to}`)) {
+    const faults = await examineDirectors(access, [...new Set(same.flatMap(({ from, to }) => [from, to]))]);
+    for (const move of same) {
+      const services = listMovingServices(access.config, move);
+      const own = faults.filter(
+        ({ director, service }) => director === move.to && (service === null || services.includes(service)),
+      );
+      const objections = [
+        ...own.filter(({ severity }) => severity === 'failure'),
+        ...findTargetObjections(access.config, move, { findings, views }),
+      ];
+      if (objections.length > 0) throw new UnfitTargetError(move, objections);
+      warnings.push(...own);
+    }
   }
+  return mergeFindings(warnings).map(formatMerged);
 }
 
 /** Verifies the state of the cluster, and the paths through the new MASTERs. */

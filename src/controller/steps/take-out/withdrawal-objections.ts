@@ -64,7 +64,7 @@ export function findWithdrawalObjections(
 }
 
 function isFault(finding: Finding): boolean {
-  return finding.instance === null && grade(finding, 'takeover') === 'stop';
+  return finding.instance === null && finding.severity === 'failure' && grade(finding, 'takeover') === 'stop';
 }
 
 /** Returns one fault of each other director. A fault that the leaving director has too does not get worse. */

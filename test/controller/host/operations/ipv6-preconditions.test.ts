@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
-import { FORWARDING_SYSCTLS } from '../../../../src/controller/host/desired/director-state.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
 import { findIpv6Problems } from '../../../../src/controller/host/operations/ipv6-preconditions.ts';
 import { buildHostQuery } from '../../../../src/controller/host/operations/required-host-facts.ts';
+import { FORWARDING_SYSCTLS } from '../../../../src/model/firewall/director-faults.ts';
 import { messagesOf } from '../../../finding-messages.ts';
 import { loadExampleTopology } from '../desired/example-topologies.ts';
 import { address, freshFacts } from './host-facts-fixture.ts';

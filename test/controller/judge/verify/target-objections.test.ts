@@ -1,7 +1,7 @@
 /** Tests that a failover refuses a target that would serve the clients worse than the MASTER. */
 import { describe, expect, it } from 'vitest';
 import { planFailover, UnfitTargetError } from '../../../../src/controller/steps/failover/failover-plan.ts';
-import { requireWorkingPaths } from '../../../../src/controller/steps/failover/verify-failover.ts';
+import { requireFitTargets } from '../../../../src/controller/steps/failover/verify-failover.ts';
 import type { DirectorView } from '../../../../src/model/status/director-view.ts';
 import { loadConfig, NOT_FOUND, view } from './director-views.ts';
 
@@ -38,7 +38,7 @@ describe('a failover', () => {
           director,
           ...subject,
         }));
-      return requireWorkingPaths({ config, connections: new Map(), testPaths }, views, plan(views).moves);
+      return requireFitTargets({ config, connections: new Map(), testPaths }, views, plan(views).moves);
     };
     await expect(failThrough('lb2')).rejects.toThrow('lb2 cannot serve the clients: no response');
     await expect(failThrough('lb1', 'lb2')).resolves.toBeUndefined();

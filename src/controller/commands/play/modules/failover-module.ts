@@ -14,7 +14,7 @@ import type { FailoverMove } from '../../../steps/failover/failover-move.ts';
 import { planFailover, requireAllDirectors } from '../../../steps/failover/failover-plan.ts';
 import { describeReturnedRole, describeUnfinished, listCaveats } from '../../../steps/failover/hand-over-result.ts';
 import { handOverWithTest } from '../../../steps/failover/tested-hand-over.ts';
-import { requireWorkingPaths, verifyFailover } from '../../../steps/failover/verify-failover.ts';
+import { requireFitTargets, verifyFailover } from '../../../steps/failover/verify-failover.ts';
 import { createClusterAccess } from '../../context/cluster-access.ts';
 import { lockDirectors } from '../../context/lock-failure.ts';
 import { createLockHolder } from '../../context/operator-identity-and-prompt.ts';
@@ -120,7 +120,7 @@ async function withVerification(
   force: boolean,
   moveRole: () => Promise<string | null>,
 ): Promise<string | null> {
-  if (!force) await requireWorkingPaths(access, views, [move]);
+  if (!force) await requireFitTargets(access, views, [move]);
   const problem = await moveRole();
   if (problem !== null) return problem;
   const report = await verifyFailover(access, views, [move]);

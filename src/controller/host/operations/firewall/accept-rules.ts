@@ -3,7 +3,7 @@
  * lvsctl added earlier and still needs.
  */
 
-import { type FirewallAcceptRule, getAcceptChainName } from '../../../../model/firewall/accept-chains.ts';
+import { type FirewallAcceptRule, withoutChains } from '../../../../model/firewall/accept-chains.ts';
 import { type Assessment, assessFilter, needsRule } from '../../../../model/firewall/assess-traffic.ts';
 import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.ts';
 import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
@@ -60,10 +60,7 @@ export function assessWithoutManagedRules(
   inbound: readonly InboundTraffic[],
   facts: HostFacts,
 ): Assessment[] {
-  const { base, chains } = filter;
-  const managedChain = getAcceptChainName(base);
-  const others = chains[base]?.filter(({ verdict }) => typeof verdict === 'string' || verdict.to !== managedChain);
-  return assessFilter({ ...filter, chains: { ...chains, [base]: others ?? [] } }, inbound, facts);
+  return assessFilter(withoutChains(filter, 'lvsctl', 'lvs-agent'), inbound, facts);
 }
 
 /**

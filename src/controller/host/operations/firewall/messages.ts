@@ -6,7 +6,7 @@ import type { FindingCode } from '../../../../model/finding-table.ts';
 import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 import type { Assessment } from '../../../../model/firewall/assess-traffic.ts';
 import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { formatFilter, isFirewalld } from '../../../../model/firewall/packet-filter.ts';
 import { describeTraffic } from '../../../../model/firewall/rule-text.ts';
 import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
@@ -195,8 +195,8 @@ function describeAll(assessments: readonly Assessment[]): string {
 }
 
 function formatFilterName(filter: PacketFilter): string {
-  const { program, table, base, hook } = filter;
-  if (isFirewalld(filter)) return hook === 'forward' ? 'firewalld, forwarding' : 'firewalld';
-  if (findUfwChain(filter)) return `ufw, IPv${filter.families[0]}${hook === 'forward' ? ', forwarding' : ''}`;
-  return program === 'nft' ? `nftables, table ${table}, chain ${base}` : `${program}, chain ${base}`;
+  const forwarding = filter.hook === 'forward' ? ', forwarding' : '';
+  return findUfwChain(filter) && !isFirewalld(filter)
+    ? `ufw, IPv${filter.families[0]}${forwarding}`
+    : formatFilter(filter);
 }

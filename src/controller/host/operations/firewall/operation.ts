@@ -3,7 +3,11 @@
  * obsolete ones.
  */
 
-import { buildCloseArguments, type FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
+import {
+  buildCloseArguments,
+  type FirewallAcceptRule,
+  withoutChains,
+} from '../../../../model/firewall/accept-chains.ts';
 import { assessFilter } from '../../../../model/firewall/assess-traffic.ts';
 import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
@@ -132,7 +136,7 @@ function hasLostRules(
 ): boolean {
   const filters = opens ? facts.firewall.filters.filter(isSelected) : [];
   return filters.some((filter) =>
-    assessFilter(filter, inbound, facts).some(
+    assessFilter(withoutChains(filter, 'lvs-agent'), inbound, facts).some(
       ({ traffic, isProbablyBlocked }) => isProbablyBlocked && canOpen(filter, traffic, facts),
     ),
   );

@@ -12,7 +12,7 @@ import type { FailoverMove } from '../../../steps/failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../../../steps/failover/failover-plan.ts';
 import { describeResyncing, listCaveats, RESYNCING_HINT } from '../../../steps/failover/hand-over-result.ts';
 import { handOverWithTest } from '../../../steps/failover/tested-hand-over.ts';
-import { requireWorkingPaths } from '../../../steps/failover/verify-failover.ts';
+import { requireFitTargets } from '../../../steps/failover/verify-failover.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../../../steps/run/run.ts';
 import { refreshAgent } from '../../../steps/run/wait-for-agents.ts';
 
@@ -121,7 +121,7 @@ async function chooseMove(
     try {
       const [move] = planFailover(config, views, { instance, to, back: false }).moves;
       if (move === undefined) continue;
-      await requireWorkingPaths({ config, connections }, views, [move]);
+      await requireFitTargets({ config, connections }, views, [move]);
       return move;
     } catch (error) {
       if (!(error instanceof FailoverRefusedError)) throw error;

@@ -3,7 +3,8 @@
 import { listAnnouncedVips } from '../../../../model/config/bgp.ts';
 import type { Finding } from '../../../../model/finding.ts';
 import { hasCapability } from '../../../../model/status/capabilities.ts';
-import { type ClusterAccess, readDirectors, verifyCluster } from '../../../judge/verify/verify-cluster.ts';
+import { surveyCluster } from '../../../judge/diagnose/examine-directors.ts';
+import { type ClusterAccess, readDirectors } from '../../../judge/verify/verify-cluster.ts';
 import { createDirectorAgent } from '../../../reach/director-agent.ts';
 import { createHostFailure, toHostFailure } from '../../../reach/host-failure.ts';
 import { SYSTEM_POLL_CLOCK } from '../../../reach/poll-clock.ts';
@@ -32,7 +33,7 @@ async function verifyRunning(run: Run, host: HostRun, access: ClusterAccess): Pr
   if (running === null) return [];
   reportActivity(run, host, 'verifying the other directors');
   const connections = new Map([...access.connections, [name, host.connection]]);
-  return (await verifyCluster({ ...access, config: running.config, connections }, { isAwaited: () => false })).findings;
+  return (await surveyCluster({ ...access, config: running.config, connections }, { isAwaited: () => false })).findings;
 }
 
 /** An agent of release 0.15.0 cannot be withdrawn. It removes its routes 3 s before it stops. */
