@@ -38,6 +38,7 @@ const SHARED_FILES = [
   'model/redact-secrets.ts',
   'model/semaphore.ts',
   'model/single-line-text.ts',
+  'model/split-command-line.ts',
   'model/sysctl-conf.ts',
   'model/sysctl-drift.ts',
 ];
@@ -137,6 +138,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'model/ipvs-connection.ts': { imports: [ADDRESS] },
   'model/route.ts': { imports: [ADDRESS] },
   'model/single-line-text.ts': { imports: [] },
+  'model/split-command-line.ts': { imports: [] },
   'model/sysctl-conf.ts': { imports: [] },
   'model/sysctl-drift.ts': { imports: [] },
   [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
@@ -170,7 +172,7 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [OPERATIONS]: { imports: [FIREWALL, DESIRED, SHELL, `${FACTS}(types)`] },
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL, TEXT_FILE], io: true, packages: ['ssh2'] },
-  [AGENT_CLIENT]: { imports: [STATUS, SHELL, SYSTEM], io: true },
+  [AGENT_CLIENT]: { imports: [STATUS, SYSTEM, `${SSH}(types)`, 'controller/reach'], io: true },
   'controller/convert': { imports: [CONFIG, `${FIREWALL}(types)`, `${FACTS}(types)`], packages: ['yaml'] },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   ...Object.fromEntries(

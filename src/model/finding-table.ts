@@ -6,7 +6,6 @@ export const STEPS = ['dns', 'owner', 'arp', 'ipvs', 'checks', 'realserver', 'an
 /** `failure`: clients fail, or would after a failover. `not-verified`: the test could not run, or has no result yet. */
 export const SEVERITIES = ['failure', 'warning', 'not-verified'] as const;
 
-/** The columns of the table. */
 export const JUDGES = {
   plan: 'plan and apply, before a change',
   verify: 'the verification after a change',

@@ -53,3 +53,8 @@ export function formatByteLimit(bytes: number): string {
   if (bytes < 1024) return `${bytes} bytes`;
   return bytes >= 1024 * 1024 ? `${bytes / (1024 * 1024)} MiB` : `${bytes / 1024} KiB`;
 }
+
+/** Formats a count with its noun, as `1 service` or `2 services`. */
+export function formatQuantity(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

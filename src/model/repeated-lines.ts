@@ -30,7 +30,14 @@ export function mergeRepeats<Item>(
 /** Formats a long list of names as `a, b, c and 2,297 more`. A short one is joined with `separator`. */
 export function abbreviateNames(names: readonly string[], separator = ', '): string {
   if (names.length <= MAX_REPEATS) return names.join(separator);
-  return `${names.slice(0, MAX_NAMES).join(', ')} and ${formatCount(names.length - MAX_NAMES)} more`;
+  return listFirst(names);
+}
+
+export function listFirst(items: readonly string[], count = MAX_NAMES, separator = ', '): string {
+  return (
+    items.slice(0, count).join(separator) +
+    (items.length > count ? ` and ${formatCount(items.length - count)} more` : '')
+  );
 }
 
 /** Like {@link abbreviateNames}, for names that are joined by commas. A short list stays as it is. */

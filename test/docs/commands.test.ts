@@ -7,9 +7,9 @@ import { expect, it } from 'vitest';
 import { runCtl } from '../../src/agent/api/ctl-command.ts';
 import { CATALOGUE } from '../../src/controller/commands/command-list.ts';
 import { rootCommand } from '../../src/controller/commands/root-command.ts';
-import { splitWords } from '../../src/controller/inventory/ssh-arguments.ts';
 import { explainKey } from '../../src/model/config/explain-keys.ts';
 import { isFindingCode } from '../../src/model/finding-table.ts';
+import { splitCommandLine } from '../../src/model/split-command-line.ts';
 import { BENCHMARKS } from '../bench/benchmarks.ts';
 import { listBlocks, PAGES, ROOT, read, readProse } from './pages.ts';
 
@@ -63,8 +63,8 @@ function checkNpmScript([script = '', , first]: readonly string[]) {
 async function findErrors(text: string, isComplete: boolean): Promise<string[]> {
   const errors: string[] = [];
   for (const [command, program, rest = ''] of text.replaceAll(/ *\\\n */g, ' ').matchAll(INVOCATION)) {
-    const args = splitWords(rest);
-    if (args === undefined) {
+    const args = splitCommandLine(rest);
+    if (args === null) {
       errors.push(`${command}: a quote is not closed`);
       continue;
     }

@@ -34,7 +34,12 @@ const hasFinding = (pattern: RegExp) => (findings: readonly Finding[]) =>
 const FAULTS: readonly (readonly [on: Machine, how: string, again: string, named: RegExp])[] = [
   ['web1', 'ip address del 10.77.1.100/32 dev lo', '', /^web1 .* needs VIP 10\.77\.1\.100\/32 on lo/],
   ['web2', 'sysctl -qw net.ipv4.conf.all.arp_ignore=0', '', /^web2: net\.ipv4\.conf\.all\.arp_ignore is 0, must be 1/],
-  ['web2', 'systemctl stop nginx', 'systemctl start nginx', /^nothing is listening on 10\.77\.1\.100 port 80 on web2$/],
+  [
+    'web2',
+    'systemctl stop nginx',
+    'systemctl start nginx',
+    /^web2 fails its check .*; nothing is listening on 10\.77\.1\.100 port 80 on web2 \(also on lb\d\)$/,
+  ],
   [
     'web1',
     'iptables-legacy -I INPUT -p tcp --dport 80 -j DROP',

@@ -17,7 +17,7 @@ import { createServer, connect as dial, type Server, type Socket } from 'node:ne
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createAgentClient } from '../../src/controller/reach/agent-client/client.ts';
+import { AgentClient } from '../../src/controller/reach/agent-client/client.ts';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, ResolvedHost } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
@@ -587,7 +587,7 @@ describe('the agent client over SSH', () => {
     try {
       await withConnection(sshd.host, async (connection) => {
         const through = (to: string) =>
-          createAgentClient('lb1', (o) => connection.open(['socat', '-', `UNIX:${to}`], o));
+          new AgentClient('lb1', { open: (_argv, o) => connection.open(['socat', '-', `UNIX:${to}`], o) });
         expect(await through(socket).request('GET', '/v1/x')).toEqual({ status: 200, json: { asked: '/v1/x' } });
         const absent = await through('/nowhere')
           .request('GET', '/')

@@ -81,7 +81,6 @@ export class CheckEvents {
     return `${realserver} now has ${weightText}`;
   }
 
-  /** Returns the comma-separated names of the realservers and services that use a probe. */
   #formatUsers({ key }: ProbeSpec): { readonly realserver: string; readonly service: string } {
     const users = this.#plan().users.get(key) ?? [];
     return {

@@ -23,7 +23,6 @@ export interface ConfirmedChecksOptions extends Pick<ProberOptions, 'clock' | 'c
   /** The prober of the configuration on trial. A probe that both configurations have runs only there. */
   readonly active: Prober;
   readonly policies: ServicePolicies;
-  /** Returns the weight that an operator has given to a realserver, as with a drain. */
   readonly findWeight: (realserver: string, service: string) => number | undefined;
   readonly onResult: () => void;
 }
@@ -33,7 +32,6 @@ export class ConfirmedChecks {
   confirmed: { readonly config: Config; readonly self: string } | undefined;
   readonly #options: ConfirmedChecksOptions;
   readonly #prober: Prober;
-  /** The confirmed form of each service that has no quorum. */
   #watched = new Map<ServiceConfig, ServiceConfig>();
   #activePlan: ProbePlan = NO_PROBES;
   #destinations: ReadonlyMap<string, readonly CheckedDestination[]> = new Map();
@@ -70,7 +68,6 @@ export class ConfirmedChecks {
     }
   }
 
-  /** Whether a service that has no quorum would have it with the confirmed configuration. */
   wouldServe(service: string): boolean {
     return this.#serving.has(service);
   }

@@ -12,7 +12,6 @@ import {
 
 /** Why a service's table has the weights that it has (fallback-store.ts). */
 export interface Fallback {
-  /** The realservers that fail-open keeps in service. */
   readonly failOpen: readonly string[];
   readonly isSorryActive: boolean;
 }

@@ -52,7 +52,6 @@ interface Run {
 const ATTEMPTS = 3;
 const RETRY_DELAY_MS = 200;
 const MAX_PARALLEL_PROBES = 128;
-/** The time limit for all probes of one request. */
 const TIME_LIMIT_MS = 20_000;
 const TOO_LATE = `the probes took longer than ${TIME_LIMIT_MS / 1_000} s in total`;
 /** The time limit for the probes that are repeated on their own. */

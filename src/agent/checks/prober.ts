@@ -96,7 +96,6 @@ export class Prober {
     prompt: { running: 0, waiting: new Set<string>() },
     silent: { running: 0, waiting: new Set<string>() },
   };
-  /** The number of probes with each health status. */
   readonly #counts: Record<HealthStatus, number> = { up: 0, down: 0, unknown: 0 };
   #plan: ProbePlan = NO_PROBES;
   #cancelTimer: () => void = () => {};
@@ -176,7 +175,6 @@ export class Prober {
     return combineStates(probes.flatMap((key) => this.getState(key) ?? []));
   }
 
-  /** Returns the plan and the results as they are now. */
   copyResults(): Pick<Prober, 'plan' | 'getState' | 'getCombinedHealth'> {
     const states = new Map([...this.#probes].map(([key, { state }]) => [key, state]));
     return {
@@ -266,7 +264,6 @@ export class Prober {
     return taken;
   }
 
-  /** Starts the probe that has waited longest. */
   #runWaiting(pool: ProbePool): void {
     const { waiting } = this.#pools[pool];
     const [key] = waiting;

@@ -24,7 +24,6 @@ export interface RealserverStateCacheOptions {
 /** The states of one service's realservers at one moment. The same object is reused until one of the states changes. */
 export interface MemberSnapshot {
   readonly members: readonly ServiceMember[];
-  /** Health status of the sorry server. */
   readonly sorry: HealthStatus;
 }
 

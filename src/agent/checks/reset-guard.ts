@@ -13,7 +13,6 @@ import { splitRoleProbes } from './health/probes-from-config.ts';
 import type { Prober } from './prober.ts';
 import type { ServicePolicies } from './service-health-evaluator.ts';
 
-/** The settings of a destination that can cause a reset. */
 const describeCauses = ({ checks, standby }: DestinationConfig): string => toCanonicalJson([checks, standby === true]);
 const groupByAddress = memoize(({ realservers }: ServiceConfig) => Map.groupBy(realservers, ({ address }) => address));
 const getFailOpenRules = memoize(computeFailOpenRules);

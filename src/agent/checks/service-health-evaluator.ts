@@ -74,7 +74,6 @@ interface ServiceRecord {
   readonly adopted: { readonly weights: Map<string, number>; readonly untilMs: number };
   /** The realserver states that `health` was computed from; null before the first evaluation. */
   snapshot: MemberSnapshot | null;
-  /** The last reported state and the inputs that it was built from. */
   reported: { readonly inputs: readonly unknown[]; readonly state: PolicyState } | null;
 }
 
@@ -231,7 +230,6 @@ export class ServicePolicies {
     });
   }
 
-  /** Returns the keys of the probes that check a realserver, or the sorry server, in a service. */
   getProbeKeys(service: string, realserver: string): readonly string[] {
     return this.#members.getProbeKeys(service, realserver);
   }

@@ -176,7 +176,6 @@ function rateForPeers(situation: Situation): Pick<AnnouncementDecision, 'isDegra
   return { isDegraded, rank, standing: { ...own, isUnready, ...(hasNoSession && { failing: ALL_FAILING }) } };
 }
 
-/** Lists the peers that are in contact and announce the same VIPs. */
 export function listAnnouncingPeers(view: AgentView, { vips }: AnnouncementConfig): Peer[] {
   return listHeardPeers(view).filter((peer) => hasAny(peer.lastMessage?.announcedVips, vips));
 }

@@ -94,7 +94,6 @@ const index = memoize(({ config, self }: StoredConfig) => {
   return { instances, groups };
 });
 
-/** Lists the services whose VIPs this director has as MASTER, or announces. */
 export function listServedServices(view: AgentView, announcedVips: readonly string[]): Set<string> {
   const { stored, vrrp } = view;
   const masters = vrrp.instances.filter(({ state }) => vrrp.isAlive && state === 'MASTER');

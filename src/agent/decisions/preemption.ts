@@ -11,7 +11,6 @@ import { type Candidate, mustAbstain, readRank, readStanding, type Shortfall, ty
 export interface Situation extends Candidate {
   readonly group: LocalGroup;
   readonly reports: readonly InstanceReport[];
-  /** The peers that are in contact and report that they are MASTER. */
   readonly masters: readonly Peer[];
   /** Whether the MASTER has recently ignored this director's advertisements (rivals.ts). */
   readonly isIgnored: boolean;

@@ -210,7 +210,6 @@ export class HandOverManager {
     this.#updateSysctls(instances);
   }
 
-  /** Ends the hand-overs that have finished. */
   onReconciled(): void {
     const instances = this.#instances;
     this.#endFinishedRelays();

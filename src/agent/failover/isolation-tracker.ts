@@ -37,7 +37,6 @@ export class IsolationTracker {
   doubts: ReadonlyMap<string, Doubt> = new Map();
   severed: ReadonlySet<string> = new Set();
   unreached: ReadonlyMap<string, number> = new Map();
-  /** By the ID of the group. */
   #groups = new Map<string, TrackedGroup>();
   #unresolved: ReadonlySet<Address> = new Set();
   #resolveAtMs = 0;

@@ -30,7 +30,6 @@ const READ_INTERVAL_FACTOR = 10;
 /** A provider sends the clients here until the new MASTER's command has moved the address. */
 const ADDRESS_MOVE_MS = 120_000;
 
-/** One lame-duck period of one instance. */
 export class LameDuck {
   readonly #instance: string;
   readonly #options: LameDuckOptions;

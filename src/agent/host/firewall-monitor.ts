@@ -80,7 +80,6 @@ export class FirewallMonitor {
       });
   }
 
-  /** Removes the agent's chains. */
   async close(): Promise<void> {
     await this.#running;
     this.#running = Promise.resolve();

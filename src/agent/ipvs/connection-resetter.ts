@@ -133,7 +133,6 @@ export class ConnectionResetter {
     return left;
   }
 
-  /** Returns the number of entries of each destination that has any. */
   async #countUsed(places: readonly PlacedDestination[]): Promise<Map<string, number>> {
     const used = new Map<string, number>();
     for (const [id, own] of Map.groupBy(places, (place) => place.id)) {

@@ -107,7 +107,6 @@ export class ReconcileLoop {
     });
   }
 
-  /** Stops the loop and cancels pending reconciliations. */
   stop(): void {
     this.#isStopped = true;
     this.#cancelTick();

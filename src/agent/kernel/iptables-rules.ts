@@ -6,7 +6,6 @@
 import { formatPorts, getFamily, getHostPrefix, parseAddress } from '../../model/address.ts';
 import type { MarkRule } from './firewall.ts';
 
-/** A chain of the agent, and the built-in chain that jumps to it. */
 export interface IptablesChain {
   readonly table: string;
   readonly hook: string;

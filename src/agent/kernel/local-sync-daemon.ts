@@ -10,7 +10,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Address, getFamily } from '../../model/address.ts';
 
 export interface SyncEndpoint {
-  /** The interface that the local sync daemons use. */
   readonly device: string;
   /** This director's address on that interface. Absent if the topology has none. */
   readonly address?: Address;

@@ -74,7 +74,6 @@ function parseRule(expressions: unknown): MarkRule | undefined {
   return rule === undefined ? undefined : { ...rule, ...origin };
 }
 
-/** Parses a match on the input interface or on the source MAC address. */
 function parseOrigin(expression: unknown): Pick<MarkRule, 'sourceMac' | 'inputDevice'> | undefined {
   const match = getField(expression, 'match');
   const value = getField(match, 'right');

@@ -40,7 +40,6 @@ interface OpenSocket {
   readonly poll: PollHandle;
   /** The control message that selects the source address. */
   readonly control: Uint8Array;
-  /** The socket address of each destination that has been used. */
   readonly destinations: Map<Address, Uint8Array>;
 }
 

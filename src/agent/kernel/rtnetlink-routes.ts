@@ -1,6 +1,5 @@
 /** Adds and removes the routes of VRRP instances with rtnetlink. The routes of other programs are never changed. */
-import type { RouteConfig } from '../../model/route.ts';
-import { formatRoute } from '../../model/route.ts';
+import { formatRoute, type RouteConfig } from '../../model/route.ts';
 import { NLM_F_CREATE } from '../wire/netlink.ts';
 import { RTM_GETROUTE } from '../wire/rtnetlink-route.ts';
 import {

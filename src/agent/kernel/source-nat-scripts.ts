@@ -2,8 +2,7 @@
  * Formats the agent's source NAT rules of one address family for `nft -f -` and for `iptables-legacy-restore
  * --noflush`. Does no I/O.
  */
-import type { Family } from '../../model/address.ts';
-import { formatPorts } from '../../model/address.ts';
+import { type Family, formatPorts } from '../../model/address.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { buildChainScript, type IptablesChain } from './iptables-rules.ts';
 import { buildNftTableScript, NFT_TABLE } from './nftables-rules.ts';

@@ -131,7 +131,6 @@ const nftables: Backend = {
   },
 };
 
-/** Returns a group that has a table of its own, with one line for each rule. */
 function createNftGroup<Rule>(
   table: readonly string[],
   operation: string,
@@ -239,7 +238,6 @@ const iptablesGuard: Backend['guard'] = {
   count: async (rules) => countGuardLines(rules),
 };
 
-/** Returns a group that has a chain of its own, with one line for each rule. */
 function createIptablesGroup<Rule>(
   chain: IptablesChain,
   operation: string,

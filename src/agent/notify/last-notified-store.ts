@@ -70,7 +70,6 @@ export class LastNotifiedStore {
     return [...this.#entries.keys()];
   }
 
-  /** Changes fields of an entry that exists. */
   update(key: string, change: (entry: LastNotified) => Partial<LastNotified>): void {
     const entry = this.#entries.get(key);
     if (entry !== undefined) this.set(key, { ...entry, ...change(entry) });

@@ -155,7 +155,6 @@ export class OverrideStore {
     return renames === undefined ? this.#overrideSet : renameOverrides(this.#overrideSet, renames.outgoing);
   }
 
-  /** Adds overrides and saves them to disk. */
   add(added: readonly Override[]): void {
     const overrides = withOverrides(this.all, stampOverrides(added, this.#overrideSet));
     this.#save(mergeOverrides(this.#overrideSet, { overrides, removals: [] }, this.#options.clock.wall()));

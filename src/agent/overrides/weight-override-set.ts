@@ -33,7 +33,6 @@ export function mergeOverrides(local: OverrideSet, remote: OverrideSet, wallMs: 
   return { overrides: merged.filter(isActive), removals: merged.filter((entry) => !isActive(entry)) };
 }
 
-/** Returns the set as overrides.json and removals.json hold it. */
 export function toStoredOverrides({ overrides, removals }: OverrideSet): OverrideSet {
   return {
     overrides: [...overrides, ...removals.filter(isOverride)],

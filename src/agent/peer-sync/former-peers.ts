@@ -47,7 +47,6 @@ export class FormerPeers {
     this.#byDirector.clear();
   }
 
-  /** Returns one alarm for each removed director that is still running. */
   alarms(nowMs: number): Finding[] {
     return [...this.#byDirector]
       .filter(([, { isRemoved, atMs }]) => isRemoved && nowMs - atMs < PEER_TIMEOUT_MS)

@@ -30,7 +30,6 @@ export class ListSync {
   readonly #options: ListSyncOptions;
   readonly #pendingEntries: PendingBatches<PeerOverrideEntry>;
   readonly #pendingBlocks: PendingBatches<BlockRecord>;
-  /** The index of the next batch for each peer. */
   readonly #nextBatch = new Map<string, number>();
   readonly #digests = new Map<string, string>();
   #digested: { readonly overrideSet: OverrideSet; readonly second: number } | null = null;

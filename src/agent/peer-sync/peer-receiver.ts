@@ -21,7 +21,6 @@ import {
 } from './peer-state.ts';
 import { ReplayFilter } from './replay-filter.ts';
 
-/** A peer message that passed all checks. */
 export interface AcceptedMessage {
   readonly peer: Peer;
   readonly entries: PeerSyncMessage['entries'];
@@ -121,7 +120,6 @@ export class PeerReceiver {
     this.#peers = new Map(this.#peers).set(peer.director, this.#recordRejection(peer, reason));
   }
 
-  /** Logs a new reason for a rejection, and returns the peer with that reason. */
   #recordRejection(peer: Peer, reason: string): Peer {
     const { director, lastRejection } = peer;
     if (lastRejection?.reason !== reason) {

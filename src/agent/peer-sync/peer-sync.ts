@@ -11,8 +11,7 @@ import { encodePeerMessage, type PeerSyncMessage } from '../wire/peer-message.ts
 import { FormerPeers } from './former-peers.ts';
 import { concealHashes, revealHashes } from './keyed-config-hash.ts';
 import { type ListBatch, ListSync, type ListSyncOptions } from './list-sync.ts';
-import type { PeersView } from './peer-masters.ts';
-import { PeerMasters } from './peer-masters.ts';
+import { PeerMasters, type PeersView } from './peer-masters.ts';
 import { PeerMonitor, type SyncTimes } from './peer-monitor.ts';
 import { PeerReceiver, parseMessage } from './peer-receiver.ts';
 import { CONTACT_TIMEOUT_MS, getPeerAlarms, isInSync, isSilent, type LocalState, type Peer } from './peer-state.ts';

@@ -14,7 +14,6 @@ import { RecentCloses } from './recent-closes.ts';
 
 const MESSAGES_AT_ONCE = 50;
 
-/** The kernel's connection table. */
 export interface ConnectionTableAccess {
   readonly listPages: ListTablePages;
   readonly openLoader: OpenSyncLoader;

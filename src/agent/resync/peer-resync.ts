@@ -34,7 +34,6 @@ export class PeerResync {
   #isDue = true;
   #running: AbortController | null = null;
   #outcome: 'complete' | 'incomplete' | null = null;
-  /** The failures in a row. */
   #failures = 0;
   #problem: string | null = null;
   /** A retry waits for a peer sync message from this time or later, which shows that the peer's agent runs. */

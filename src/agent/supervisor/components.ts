@@ -64,7 +64,6 @@ export class Components {
   readonly pathProber: PathProber;
   readonly trackers: Trackers;
   readonly vrrpClient: VrrpClient;
-  /** Forwards operator requests to the VRRP process. */
   readonly vrrp: VrrpRequests;
   readonly notifications: NotificationDispatcher;
   readonly handOvers: HandOverManager;

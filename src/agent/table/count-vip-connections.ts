@@ -16,7 +16,6 @@ export function countInstanceConnections(config: Config, instance: string, entri
   return listDestinations(config, instance, entries).reduce((sum, { active, inactive }) => sum + active + inactive, 0);
 }
 
-/** Counts the packets for those VIPs that this director has forwarded. */
 export function countInstancePackets(config: Config, instance: string, entries: readonly ServiceEntry[]): number {
   return listDestinations(config, instance, entries).reduce((sum, { stats }) => sum + stats.inPackets, 0);
 }

@@ -262,7 +262,6 @@ function toIpvsDestination(
   return { ...createDestination(id, service.mode, tunnel, destination), weight };
 }
 
-/** Converts the configured tunnel to the form that the kernel reports. */
 export function toIpvsTunnel({ tunnel }: Pick<ServiceConfig, 'tunnel'>): Tunnel {
   return {
     type: tunnel.type,

@@ -102,7 +102,6 @@ export function countRelayedConnections(
     .reduce((sum, { active }) => sum + active, 0);
 }
 
-/** Whether the mark is reserved for the agent's own IPVS services. */
 export function isReservedMark({ ipvs, services }: Config, mark: number): boolean {
   // If no director is also a realserver, the topology may use the local delivery mark for one of its services.
   if (mark === LOCAL_DELIVERY_MARK) return !services.some((service) => service.mark === mark);

@@ -12,7 +12,6 @@ import {
   type ServiceId,
 } from '../wire/ipvs.ts';
 
-/** The weights from which the kernel builds the table, by destination key. */
 export type HashWeights = ReadonlyMap<string, number>;
 
 export interface HashRepair {

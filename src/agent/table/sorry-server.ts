@@ -71,7 +71,6 @@ export function quiescesRealservers({ sorry }: ServiceConfig): boolean {
   return sorry?.kind === 'host' && sorry.quiesce;
 }
 
-/** Returns the realservers on the host of the sorry server. */
 export function listRealserversOfSorryHost({ sorry, realservers }: ServiceConfig): DestinationConfig[] {
   if (sorry?.kind !== 'host') return [];
   return realservers.filter(({ address, unused }) => address === sorry.address && !unused);

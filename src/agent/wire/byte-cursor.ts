@@ -64,14 +64,6 @@ export class Reader {
     return this.#view.getInt32(this.#advance(4), true);
   }
 
-  /**
-   * Reads a 64-bit unsigned integer in host byte order. Values above 2^53 are rounded, because the result is a
-   * JavaScript number.
-   */
-  u64Host(): number {
-    return Number(this.#view.getBigUint64(this.#advance(8), true));
-  }
-
   /** Reads the next `length` bytes. The result is a view of the input, not a copy. */
   bytes(length: number): Uint8Array {
     const start = this.#advance(length);
@@ -164,11 +156,6 @@ export class Writer {
   /** Overwrites 16 bits in network order, for a length or checksum that is only known later. */
   patchU16(offset: number, value: number): this {
     this.#view.setUint16(offset, value);
-    return this;
-  }
-
-  patchU16Host(offset: number, value: number): this {
-    this.#view.setUint16(offset, value, true);
     return this;
   }
 

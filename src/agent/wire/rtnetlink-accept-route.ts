@@ -18,7 +18,6 @@ const LOOPBACK_INDEX = 1;
 /** The route of an address has metric 0, and the kernel refuses a second one with that metric. */
 const METRIC = 100;
 
-/** Encodes a request to add or to delete the route. */
 export function encodeAcceptRoute(vip: Address, protocol: number): Uint8Array {
   const header = [
     FAMILIES[getFamily(vip)],

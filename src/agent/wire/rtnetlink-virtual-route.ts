@@ -1,7 +1,6 @@
 /** Converts between the routes of VRRP instances and rtnetlink messages (rtnetlink(7), uapi/linux/rtnetlink.h). */
 import { addressFromBytes, addressToBytes, type Family, getFamily } from '../../model/address.ts';
-import type { RouteConfig } from '../../model/route.ts';
-import { MAIN_TABLE } from '../../model/route.ts';
+import { MAIN_TABLE, type RouteConfig } from '../../model/route.ts';
 import { align, getU16, getU32, putU32 } from './host-byte-order.ts';
 import { type Attributes, AttributeWriter, decodeAttributes } from './netlink-attributes.ts';
 
@@ -27,12 +26,10 @@ export interface RouteMessage extends Omit<RouteConfig, 'interface' | 'noTrack'>
   readonly ifindex?: number | undefined;
 }
 
-/** Encodes a request that lists the agent's routes in all tables. */
 export function encodeOwnRouteDump(family: Family): Uint8Array {
   return Uint8Array.of(FAMILIES[family], 0, 0, 0, 0, ROUTE_PROTOCOL, 0, 0, 0, 0, 0, 0);
 }
 
-/** Encodes a request to add or to delete a route. */
 export function encodeRoute(route: RouteMessage): Uint8Array {
   const { destination, prefixLength, via, ifindex, source, metric, table = MAIN_TABLE, scope = 'global' } = route;
   const header = new Uint8Array(HEADER_BYTES);

@@ -62,10 +62,7 @@ export async function selectHosts(
   return { isSelected, outside: await read(selected) };
 }
 
-/**
- * Looks up a host in the inventory, and returns its target or an empty array. This finds a host that is not in the
- * directors' list of removed hosts, for example because it left the topology under release 0.1.0.
- */
+/** Finds a host that the directors do not list as removed, such as one that left under release 0.1.0. */
 function findInventoryTarget(cluster: LoadedCluster, { hostSnapshots }: RefreshableSnapshot, host: string): Target[] {
   const member = hostSnapshots[0]?.target.wanted;
   if (member === undefined || !cluster.inventoryNames.includes(host)) return [];

@@ -145,10 +145,7 @@ function isClean(plans: readonly HostPlan[]): boolean {
   return plans.every(({ changes }) => changes.length === 0);
 }
 
-/**
- * Prints the removal plan without executing it. This function is used with --check, when there is nothing to remove,
- * and when some hosts could not be read.
- */
+/** For --check, a plan with nothing to remove, and hosts that could not be read. */
 function printPlanOnly(
   snapshot: RefreshableSnapshot,
   { plans, failures, needs }: DestroyPlan,

@@ -7,6 +7,7 @@ import { writeFile } from 'node:fs/promises';
 import { Command } from 'commander';
 import { MASKED } from '../../model/config/describe/settings-to-yaml.ts';
 import { type Finding, toReleased } from '../../model/finding.ts';
+import { formatQuantity } from '../../model/input-limits.ts';
 import { getServiceLineKey, joinServiceLines, mergeRepeats } from '../../model/repeated-lines.ts';
 import { buildAnnouncementRows, buildSessionRows } from '../../model/status/announcements.ts';
 import { formatSupportBundle } from '../jobs/doctor/support-bundle.ts';
@@ -142,12 +143,11 @@ function formatSummary(
   cluster: string,
   style: Output['style'],
 ): string {
-  const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
   const problems = findings.filter(({ severity }) => severity === 'problem').length;
   const warnings = findings.length - problems;
-  const verdict = `${problems === 0 ? 'no problems' : count(problems, 'problem')} found in ${cluster}`;
+  const verdict = `${problems === 0 ? 'no problems' : formatQuantity(problems, 'problem')} found in ${cluster}`;
   const doubts = [
-    ...(warnings > 0 ? [count(warnings, 'warning')] : []),
+    ...(warnings > 0 ? [formatQuantity(warnings, 'warning')] : []),
     ...(unverified > 0 ? [`${unverified} not verified`] : []),
   ];
   if (doubts.length === 0) return problems === 0 ? `${style.good('✓')} ${verdict}` : verdict;

@@ -118,10 +118,7 @@ async function printStoredEvents(
   return failures.length < results.length ? EXIT.success : toExitCode(failures.map(({ kind }) => kind));
 }
 
-/**
- * Events are buffered for this long so that they can be sorted. The time is long enough for the latency of a distant
- * director, and short enough that the output still appears immediate.
- */
+/** Events are sorted within this time. It covers the latency of a distant director. */
 const REORDER_WINDOW_MS = 300;
 
 interface FollowContext {

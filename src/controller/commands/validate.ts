@@ -2,6 +2,7 @@
 
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
+import { formatQuantity } from '../../model/input-limits.ts';
 import { loadTopologyFile, printProblems, reportInvalidFile, type TopologyOptions } from '../load/load-topology.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -41,15 +42,11 @@ async function validate(topology: string | undefined, _options: unknown, command
 
 function formatSummary(file: string, config: Config): string {
   const counts = [
-    pluralize(config.directors.length, 'director'),
-    pluralize(config.realservers.length, 'realserver'),
-    pluralize(config.instances.length, 'VRRP instance'),
-    ...(config.bgp ? [pluralize(config.bgp.announcements.length, 'announcement')] : []),
-    pluralize(config.services.length, 'service'),
+    formatQuantity(config.directors.length, 'director'),
+    formatQuantity(config.realservers.length, 'realserver'),
+    formatQuantity(config.instances.length, 'VRRP instance'),
+    ...(config.bgp ? [formatQuantity(config.bgp.announcements.length, 'announcement')] : []),
+    formatQuantity(config.services.length, 'service'),
   ];
   return `${file} is valid: ${counts.join(', ')}`;
-}
-
-function pluralize(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

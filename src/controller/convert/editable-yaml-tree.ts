@@ -30,7 +30,6 @@ export function value(content: string | number | boolean): Draft {
   return { kind: 'value', value: content };
 }
 
-/** Creates a list of scalar values that all come from the same source line. */
 export function values(content: readonly (string | number)[], at: Origin | null): Draft {
   return { kind: 'list', items: content.map((item) => ({ draft: value(item), at })) };
 }

@@ -43,7 +43,6 @@ function hasComments(draft: Draft): boolean {
   return draft.kind === 'map' && draft.entries.some((entry) => entry.comment !== null || hasComments(entry.draft));
 }
 
-/** Formats a value in YAML flow style. */
 function formatInline(draft: Draft): string {
   if (draft.kind === 'value') return formatScalar(draft.value);
   if (draft.kind === 'list') return `[${draft.items.map((item) => formatInline(item.draft)).join(', ')}]`;

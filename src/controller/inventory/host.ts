@@ -53,7 +53,6 @@ export interface InventoryHost {
   readonly name: string;
   /** The values of the variables, with their templates. Reading an encrypted value may throw InventoryError too. */
   readonly vars: Readonly<Record<string, unknown>>;
-  /** For each variable, the definition that takes precedence. */
   readonly definitions: ReadonlyMap<string, Variable>;
   /** The host's groups, ordered from `all` down to the most deeply nested group. */
   readonly groups: readonly string[];

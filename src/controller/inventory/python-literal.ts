@@ -26,7 +26,6 @@ export function parseIniValue(text: string): unknown {
   }
 }
 
-/** A recursive descent parser for Python literals. */
 class LiteralParser {
   readonly #text: string;
   #position = 0;

@@ -1,4 +1,5 @@
 /** Converts ssh(1) arguments, as found in ansible_ssh_common_args and similar variables, into ssh_config(5) options. */
+import { splitCommandLine } from '../../model/split-command-line.ts';
 
 export interface SshArguments {
   /** The ssh_config options, keyed by lower-case keyword. As in OpenSSH, the first occurrence of an option wins. */
@@ -31,7 +32,7 @@ const OWN_KEYWORDS = new Set([
 
 export function parseSshArguments(text: string): SshArguments {
   const parsed = { options: new Map<string, string>(), others: [] as string[], problems: [] as string[] };
-  const words = [...(splitWords(text) ?? [])];
+  const words = [...(splitCommandLine(text) ?? [])];
   if (words.length === 0 && text.trim() !== '') parsed.problems.push('missing closing quote');
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const letter = /^-([A-Za-z])/.exec(word)?.[1] ?? '';
@@ -58,31 +59,4 @@ function addOption(
   if (keyword === undefined) problems.push('-o needs a keyword and a value');
   else if (!OWN_KEYWORDS.has(keyword)) others.push('-o', value);
   else if (!options.has(keyword)) options.set(keyword, rest);
-}
-
-const WORD = /\s*((?:'[^']*'|"(?:[^"\\]|\\[\s\S])*"|\\[\s\S]|[^\s'"\\])+)\s*/y;
-const QUOTED = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])/g;
-
-/**
- * Splits words like a POSIX shell, with quotes and backslashes but no expansions. Returns undefined if a quote is not
- * closed.
- */
-export function splitWords(text: string): readonly string[] | undefined {
-  const words: string[] = [];
-  const pattern = new RegExp(WORD);
-  const trimmed = text.trim();
-  while (pattern.lastIndex < trimmed.length) {
-    const word = pattern.exec(trimmed)?.[1];
-    if (word === undefined) return undefined;
-    words.push(word.replace(QUOTED, (_, single, double, escaped) => single ?? unescapeDoubleQuoted(double) ?? escaped));
-  }
-  return words;
-}
-
-/**
- * Removes the backslash escapes from double-quoted text. Inside double quotes, a backslash escapes only the characters
- * that are special there (POSIX 2.2.3).
- */
-function unescapeDoubleQuoted(double: string | undefined): string | undefined {
-  return double?.replace(/\\(["\\$`])/g, '$1');
 }

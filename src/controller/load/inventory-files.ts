@@ -16,7 +16,6 @@ export interface InventoryFiles {
   readonly folders: readonly string[];
 }
 
-/** File names that Ansible ignores in an inventory folder. */
 const IGNORED_FILES =
   /^\.|^(?:group_vars|host_vars|vars_plugins)$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|ini|cfg|retry)$/;
 const NO_FILES =
@@ -68,10 +67,7 @@ function isCompiledProgram(path: string): boolean {
   return ['7f454c46', 'cffaedfe', 'cafebabe'].includes(start.toString('hex'));
 }
 
-/**
- * The file extensions to try, in order. As in Ansible, only the first match is used: if `web/` exists, `web.yml` is
- * ignored.
- */
+/** As in Ansible, only the first match is used: if `web/` exists, `web.yml` is ignored. */
 const VARS_EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 export function openVarsFolder(folder: string): VarsFolder {

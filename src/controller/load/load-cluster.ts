@@ -53,20 +53,15 @@ export interface ClusterOptions extends TopologyOptions, InventoryOptions, SshOp
 
 export interface LoadedCluster {
   readonly config: Config;
-  /** The text of the topology. */
   readonly topologyText: string;
   /** The hosts selected by --limit, without the unmanaged realservers. */
   readonly targets: readonly Target[];
-  /** The directors excluded by --limit. */
   readonly excludedDirectors: readonly HostConnection[];
-  /** Whether --limit selects the host. */
   readonly isSelected: (host: string) => boolean;
   /** Connects to a host, and rejects a director of another cluster. */
   readonly connect: Connect;
   readonly expectedOwner: ExpectedOwner;
-  /** All hosts of the topology. */
   readonly hosts: readonly ListedHost[];
-  /** The names of all hosts in the inventory. */
   readonly inventoryNames: readonly string[];
   readonly locate: HostLocator;
 }
@@ -167,10 +162,7 @@ export function refuseUnmanagedSelection(names: readonly string[]): void {
 export interface ReadClusterOptions {
   /** The name of the only service to change. All other services keep their running configuration. */
   readonly service?: string | undefined;
-  /**
-   * The current time in Unix seconds, or the time at which a saved plan was made. It becomes the configuration's
-   * generation (version number) if a director cannot report the generation that it runs.
-   */
+  /** In Unix seconds; a saved plan has its own. It becomes the generation if a director cannot report one. */
   readonly nowSeconds?: number | undefined;
   /** Whether to read the directors' running configuration and history too. */
   readonly readsRecords?: boolean;

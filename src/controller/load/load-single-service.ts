@@ -51,10 +51,7 @@ export async function readForService(
   return { ...rebuild(reread.map((reading, index) => ({ ...affected[index], ...reading }))), rebuild };
 }
 
-/**
- * Fails if the directors' running configuration has changed since the start of this run. This run copied the other
- * services from the earlier configuration, so continuing would undo that change.
- */
+/** This run has copied the other services from the earlier configuration, and would undo a change since. */
 function requireUnchangedConfig(first: readonly HostSnapshot[], now: readonly HostSnapshot[]): void {
   const hash = collectAgentStates(first)[0]?.config.hash;
   if (collectAgentStates(now).every(({ config }) => config.hash === hash)) return;

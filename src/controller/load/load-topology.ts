@@ -1,4 +1,5 @@
 /** Loads the topology file, so that all commands use the same search path, messages and exit code. */
+
 import { globSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
@@ -6,6 +7,7 @@ import type { Config } from '../../model/config/config.ts';
 import { type FileProblem, type IncludedFiles, isGlob } from '../../model/config/include/read-topology-tree.ts';
 import { type LoadedTopology, loadTopology } from '../../model/config/load-topology.ts';
 import { createErrorAt, formatProblem, type Problem } from '../../model/config/validation-problem.ts';
+import { formatQuantity } from '../../model/input-limits.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -15,10 +17,7 @@ import { describeFileError, readTextFile, TextFileError } from '../read-text-fil
 export { describeFileError };
 
 export interface TopologyOptions extends GlobalOptions {
-  /**
-   * The path of the topology file, from the positional argument or -t. Defaults to $LVSCTL_TOPOLOGY, or to
-   * ./topology.yaml if that variable is not set.
-   */
+  /** From the argument or -t. The default is $LVSCTL_TOPOLOGY, or else ./topology.yaml. */
   readonly topology?: string | undefined;
 }
 
@@ -85,7 +84,7 @@ export function printProblems(problems: readonly Problem[], output: Output): voi
 export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
   printProblems(problems, output);
   const errors = problems.filter(({ severity }) => severity === 'error').length;
-  return new Failure(EXIT.badInput, `${file} has ${errors} error${errors === 1 ? '' : 's'}`);
+  return new Failure(EXIT.badInput, `${file} has ${formatQuantity(errors, 'error')}`);
 }
 
 function createIncludedFiles(mainFile: string): IncludedFiles {

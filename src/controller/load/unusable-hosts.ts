@@ -1,4 +1,5 @@
 /** Stops a run before it changes anything if the inventory cannot describe a host that the run needs. */
+import { listFirst } from '../../model/repeated-lines.ts';
 import type { Host } from '../inventory/host.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -12,9 +13,8 @@ export function refuseUnusable(hosts: readonly Pick<Host, 'name' | 'unusable'>[]
     ({ unusable }) => unusable,
   );
   const lines = [...byCause].map(([cause, affected]) => {
-    const names = affected.slice(0, MAX_LISTED_HOSTS).map(({ name }) => name);
-    const more = affected.length > names.length ? ` and ${affected.length - names.length} more` : '';
-    return `cannot use ${names.join(', ')}${more}: ${cause}`;
+    const names = affected.map(({ name }) => name);
+    return `cannot use ${listFirst(names, MAX_LISTED_HOSTS)}: ${cause}`;
   });
   if (lines.length > 0) throw new Failure(EXIT.badInput, lines.join('\n  '));
 }

@@ -32,10 +32,7 @@ const MAX_RUNS = 30;
 let logFile: string | null = null;
 const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
 
-/**
- * Appends a progress event to the log file that `lvsctl top` displays. Does nothing unless lvsctl is a bundled build.
- * This keeps tests, which execute the source files directly, out of the operator's history.
- */
+/** Only a bundled build logs, which keeps the tests out of the history that `lvsctl top` shows. */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
   try {
@@ -56,10 +53,7 @@ function createLogFile(): string {
   return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
 }
 
-/**
- * If the command exits successfully, logs every unfinished host as successful. This is needed because some commands do
- * not report when each host finishes.
- */
+/** Some commands do not report each host, so after a success all unfinished hosts count as successful. */
 function finishAll(exitCode: number): void {
   if (exitCode !== 0) return;
   for (const event of lastEventByHost.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
@@ -80,10 +74,7 @@ export function readRuns(): RunRecord[] {
   }
 }
 
-/**
- * Reads the events of one run from its log file. A partly written line is skipped. A later call returns that line when
- * it is complete.
- */
+/** A partly written line is skipped until it is complete. */
 function readEvents(file: string): RunEvent[] {
   return readFileSync(file, 'utf8')
     .split('\n')

@@ -71,7 +71,6 @@ export function compareOutcomes(a: Outcome, b: Outcome): number {
   return (RANK.get(a) ?? 0) - (RANK.get(b) ?? 0);
 }
 
-/** Converts the exit code of a failure to the corresponding outcome. */
 export function exitCodeToOutcome(code: ExitCode): Outcome {
   if (code === EXIT.failed) return 'failed';
   return RANKS.find(([, other]) => other === code)?.[0] ?? 'unexpected';

@@ -23,7 +23,6 @@ export interface Output {
   readonly verbosity: number;
   /** Whether stderr is a terminal on which lines can be redrawn in place. */
   readonly interactive: boolean;
-  /** The capabilities of the terminal on stderr. */
   readonly screen: TerminalCapabilities;
   /** The functions that colour text for stdout. */
   readonly style: Style;
@@ -55,7 +54,6 @@ export interface TerminalCapabilities {
   readonly color: boolean;
   /** Whether output must be limited to ASCII. */
   readonly ascii: boolean;
-  /** Whether a screen reader is in use. */
   readonly screenReader: boolean;
 }
 

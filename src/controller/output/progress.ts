@@ -12,9 +12,7 @@ import { LiveLines } from './redrawable-terminal-lines.ts';
 export type FinishStatus = 'good' | 'changed' | 'bad' | 'attention';
 
 export interface Progress {
-  /** Reports that a host has started a step. */
   doing(host: string, what: string): void;
-  /** Reports that a host has finished. */
   done(host: string, what: string, finish: FinishStatus): void;
   /** Prints a permanent line above the progress lines, which are redrawn in place. */
   line(text: string): void;

@@ -72,7 +72,6 @@ export class DirectorBroadcast {
     return this.#unresponsive.size === 0;
   }
 
-  /** Whether all directors have failed. */
   get isEmpty(): boolean {
     return this.#agents.size === 0;
   }

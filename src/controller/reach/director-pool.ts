@@ -67,7 +67,6 @@ export class DirectorPool {
     this.#connect = connect;
   }
 
-  /** The open connections, by director. */
   get connections(): ReadonlyMap<string, Connection> {
     return new Map(this.#members.flatMap(({ name, link }) => (isOpen(link) ? [[name, link]] : [])));
   }
@@ -76,12 +75,10 @@ export class DirectorPool {
     return this.#members.flatMap(({ link }) => (isOpen(link) ? [] : link));
   }
 
-  /** Returns the agents of the connected directors. */
   agents(signal?: AbortSignal): ReadonlyMap<string, DirectorAgent> {
     return new Map([...this.connections].map(([name, link]) => [name, createDirectorAgent(name, link, signal)]));
   }
 
-  /** Returns a failure for each unread director. */
   listFailures(views: readonly DirectorView[]): HostFailure[] {
     return views
       .filter(isUnread)

@@ -2,14 +2,13 @@
  * Monitors a director for long periods. The agent streams its state over one connection. If the connection breaks or
  * times out, it is reopened, with no limit on retries.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { UnreadDirector } from '../../model/status/director-view.ts';
-import { isRead, isUnread } from '../../model/status/director-view.ts';
-import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
+import { isRead, isUnread, type UnreadDirector } from '../../model/status/director-view.ts';
+import type { AgentEvent } from '../../model/status/event.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { createAgentClient, createDialer } from './agent-client/client.ts';
-import { watchState } from './agent-client/state-stream.ts';
+import { AgentClient } from './agent-client/client.ts';
 import { readDirector } from './read-director.ts';
 import type { Target } from './read-hosts.ts';
 
@@ -108,7 +107,7 @@ export class LiveDirector {
    * Receives the agent's state until the agent stops sending. If the update interval changes, the stream is restarted.
    */
   async #streamState(connection: Connection): Promise<void> {
-    const client = createAgentClient(this.name, createDialer(connection));
+    const client = new AgentClient(this.name, connection);
     while (!this.#ended.signal.aborted) {
       this.#streaming = new AbortController();
       const { signal } = this.#streaming;
@@ -118,9 +117,10 @@ export class LiveDirector {
         everyMs + STREAM_TIMEOUT_MS + CONNECT_TIMEOUT_MS,
       );
       const stall = setTimeout(() => void this.#reportIfHung(connection, signal), everyMs + STALL_MS);
-      void this.#streamEvents(client, signal);
+      // The state stream reports the same failure.
+      this.#streamEvents(client, signal).catch(() => undefined);
       try {
-        for await (const state of watchState(client, { everyMs, signal })) {
+        for await (const state of client.states(everyMs, signal)) {
           watchdog.refresh();
           stall.refresh();
           this.#retryMs = MIN_RETRY_MS;
@@ -144,17 +144,10 @@ export class LiveDirector {
       this.#options.onUpdate({ type: 'silent', view });
   }
 
-  /** Receives the agent's events. This stream runs in parallel with the state stream. */
-  async #streamEvents(client: ReturnType<typeof createAgentClient>, signal: AbortSignal): Promise<void> {
-    try {
-      for await (const line of client.stream(`/v1/events?follow&since=${this.#seq}`, { signal })) {
-        const event = agentEvent.safeParse(line);
-        if (!event.success) continue;
-        this.#seq = event.data.seq;
-        this.#options.onUpdate({ type: 'event', event: event.data });
-      }
-    } catch {
-      // Ignore the error, because the state stream reports the same failure.
+  async #streamEvents(client: AgentClient, signal: AbortSignal): Promise<void> {
+    for await (const event of client.events(signal, this.#seq)) {
+      this.#seq = event.seq;
+      this.#options.onUpdate({ type: 'event', event });
     }
   }
 

@@ -2,14 +2,13 @@
  * Streams one director's events over a dedicated connection. After a disconnect it reconnects and resumes from the last
  * event.
  */
+
 import { addAbortListener } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type AgentEvent, agentEvent } from '../../model/status/event.ts';
+import type { AgentEvent } from '../../model/status/event.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
-import { AgentFailure } from './agent-client/agent-failure.ts';
-import { createAgentClient, createDialer } from './agent-client/client.ts';
-import type { PoolSource } from './director-pool.ts';
-import { withDirectorPool } from './director-pool.ts';
+import { AgentClient } from './agent-client/client.ts';
+import { type PoolSource, withDirectorPool } from './director-pool.ts';
 import type { HostFailure } from './host-failure.ts';
 import type { Target } from './read-hosts.ts';
 
@@ -30,13 +29,7 @@ export interface EventListener {
 /** Fetches the events that each director has stored. */
 export function fetchStoredEvents(source: PoolSource): Promise<(AgentEvent[] | HostFailure)[]> {
   return withDirectorPool(source, (pool) =>
-    pool.eachAgent(async (connection, director) => {
-      const limit = AbortSignal.timeout(FETCH_TIMEOUT_MS);
-      const events: AgentEvent[] = [];
-      for await (const event of streamEvents(connection, director, '/v1/events', limit)) events.push(event);
-      if (limit.aborted) throw new AgentFailure(director, { kind: 'timeout', afterMs: FETCH_TIMEOUT_MS });
-      return events;
-    }),
+    pool.eachAgent((connection, director) => new AgentClient(director, connection).storedEvents(FETCH_TIMEOUT_MS)),
   );
 }
 
@@ -58,8 +51,7 @@ export async function followEvents(
     pauseMs = MIN_RETRY_DELAY_MS;
   };
   const follow = async (connection: Connection, director: string): Promise<never> => {
-    const path = `/v1/events?follow&since=${lastSeq}`;
-    for await (const event of streamEvents(connection, director, path, signal, onLine)) {
+    for await (const event of new AgentClient(director, connection).events(signal, lastSeq, onLine)) {
       lastSeq = event.seq;
       onEvent(event);
     }
@@ -76,24 +68,5 @@ export async function followEvents(
     isLost = true;
     await pause(pauseMs, undefined, { signal }).catch(() => undefined);
     pauseMs = Math.min(MAX_RETRY_DELAY_MS, pauseMs * 2);
-  }
-}
-
-/**
- * Yields the events that an agent sends. Lines that do not match the event schema are skipped, because a newer agent
- * may send unknown events.
- */
-async function* streamEvents(
-  connection: Connection,
-  director: string,
-  path: string,
-  signal: AbortSignal,
-  onLine?: () => void,
-): AsyncGenerator<AgentEvent, void, undefined> {
-  const client = createAgentClient(director, createDialer(connection));
-  for await (const line of client.stream(path, { signal })) {
-    onLine?.();
-    const event = agentEvent.safeParse(line);
-    if (event.success) yield event.data;
   }
 }

@@ -30,7 +30,6 @@ export class HostError extends Error {
 
 const EXIT_CODES = { unreachable: 4, refused: 7, failed: 2, policy: 3, interrupted: 130 } as const;
 
-/** A host failure that ends the whole run. */
 export class FatalHostError extends Error {
   readonly code: 2 | 3 | 4 | 7 | 130;
   readonly hints: readonly string[];

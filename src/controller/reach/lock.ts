@@ -152,7 +152,6 @@ async function tryAcquire(
   return status === 'held' ? parseHolder(found) : null;
 }
 
-/** The lock on one director. */
 export interface LockStatus {
   readonly holder: Partial<LockHolder>;
   readonly shell: (typeof HOLDER_STATES)[number];

@@ -1,6 +1,5 @@
 /** Reads the state of one director. */
-import type { DirectorView, UnreadDirector } from '../../model/status/director-view.ts';
-import { isUnread } from '../../model/status/director-view.ts';
+import { type DirectorView, isUnread, type UnreadDirector } from '../../model/status/director-view.ts';
 import { type AgentFacts, agentFact } from '../host/facts/agent-status.ts';
 import { unitsFact } from '../host/facts/systemd-units.ts';
 import { KEEPALIVED_UNIT } from '../host/operations/keepalived-service.ts';

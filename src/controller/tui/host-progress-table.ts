@@ -107,7 +107,6 @@ export interface Frame {
   readonly theme: Theme;
 }
 
-/** Renders one progress line per host, truncated to the given width. */
 export function renderHostLines(hosts: readonly HostProgressRow[], { width, room, nowMs, theme }: Frame): string[] {
   if (hosts.length === 0) return [];
   const fitsAll = hosts.length <= room;

@@ -1,6 +1,7 @@
 /** Decides which client networks may be blocked. lvsctl and the agent apply the same rules. */
 
 import { type Address, getFamily, getHostPrefix, isInNetwork } from '../address.ts';
+import { listFirst } from '../repeated-lines.ts';
 import { listAnnouncedVips } from './bgp.ts';
 import { type ClientNetwork, formatClientNetwork } from './client-network.ts';
 import type { Config } from './config.ts';
@@ -70,9 +71,8 @@ function findOwnAddressObjection(network: ClientNetwork, own: readonly OwnAddres
   if (network.prefixLength === getHostPrefix(network.address))
     return { message: `${text} is ${first.label}`, isForceable: !first.isExempt };
   const labels = [...new Set(inside.map(({ label }) => label))];
-  const more = labels.length > MAX_NAMED_HOSTS ? ` and ${labels.length - MAX_NAMED_HOSTS} more` : '';
-  const named = labels.slice(0, MAX_NAMED_HOSTS).join(', ');
-  return { message: `${text} contains addresses of the cluster itself: ${named}${more}`, isForceable: true };
+  const named = listFirst(labels, MAX_NAMED_HOSTS);
+  return { message: `${text} contains addresses of the cluster itself: ${named}`, isForceable: true };
 }
 
 /** The exempt addresses come first, because a director can also be a realserver. */

@@ -19,7 +19,6 @@ const BUILTIN =
   /^([:[]|alias|break|cd|compgen|continue|declare|disown|echo|eval|exit|export|false|getopts|hash|jobs|kill|let|local|mapfile|popd|printf|pushd|pwd|read|readarray|readonly|return|set|shift|shopt|test|trap|true|type|typeset|ulimit|umask|unset|wait)$/;
 
 interface Wrapper {
-  /** The options whose value is the next word. */
   readonly valueOptions: readonly string[];
   /** The number of arguments before the command, such as the duration of `timeout`. */
   readonly operands: number;

@@ -87,7 +87,6 @@ export function listIpvsSysctls(config: SyncSettings): Record<string, string> {
   return Object.fromEntries(Object.entries(sysctls).map(([key, value]) => [`net.ipv4.vs.${key}`, value]));
 }
 
-/** Returns the interface that a director's sync daemons use. */
 export function getSyncInterface(
   { sync, directors }: Pick<Config, 'sync' | 'directors'>,
   self: string,

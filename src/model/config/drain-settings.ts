@@ -11,7 +11,6 @@ import { resetsConnections } from './roles-and-standbys.ts';
 export interface ConfiguredDrainSettings {
   /** Whether `conn_reuse_mode` is 0. */
   readonly reusesEntries: boolean;
-  /** The names of the services with source NAT. */
   readonly sourceNat: string[];
   /** The names of the services that use the FTP helper. */
   readonly ftp: string[];

@@ -22,7 +22,6 @@ export function listKeyDocs(): KeyDoc[] {
   return [...mapKeyPaths()].map(([field, paths]) => buildKeyDoc(field, paths));
 }
 
-/** Maps each key to the paths at which it may appear. */
 export function mapKeyPaths(): Map<Field<unknown>, string[]> {
   const paths = new Map<Field<unknown>, string[]>();
   collectFieldPaths(topology, [], paths);

@@ -11,7 +11,6 @@ export const MAX_FTP_PORTS = 8;
 
 type FtpSettings = Pick<ServiceConfig, 'mode' | 'listen' | 'ftpPorts'>;
 
-/** Whether the service accepts TCP connections on this port. */
 export function acceptsTcpPort({ listen }: Pick<ServiceConfig, 'listen'>, port: number): boolean {
   return listen.some((listener) => listener.protocol === 'tcp' && acceptsPort(listener, port));
 }

@@ -38,7 +38,6 @@ type Kinds = typeof CHECK_KINDS;
 export type KindName = keyof Kinds;
 type Options<Shape extends z.core.$ZodShape> = keyof Shape extends never ? unknown : Stored<Shape>;
 
-/** The kind of a check and the options of that kind. */
 export type CheckKind = {
   [Kind in KindName]: { readonly kind: Kind } & Options<Kinds[Kind]['keys']['shape']>;
 }[KindName];

@@ -3,7 +3,6 @@ import type { ServiceConfig } from './virtual-service.ts';
 
 export type WithVariants<Item> = Item & { readonly perDirector?: Readonly<Record<string, Item>> | undefined };
 
-/** Returns the configuration that applies on one director. */
 export function selectDirectorConfig(config: Config, director: string): Config {
   const { scripts, instances, syncGroups, services } = config;
   const hasVariants = [scripts, instances, syncGroups, services].some((items) =>

@@ -50,7 +50,6 @@ export function buildNameTable(services: readonly ServiceConfig[]): NameTable {
   };
 }
 
-/** A name table and the services that it was built from. */
 export interface NamedServices {
   readonly services: readonly ServiceConfig[];
   readonly table: NameTable;

@@ -47,7 +47,6 @@ export function groupBySyncGroup<T extends InstanceConfig>({ syncGroups }: SyncG
   return [...Map.groupBy(instances, (instance) => groupNames.get(instance.name) ?? instance).values()];
 }
 
-/** Returns the instance with the trackers and preemption settings that it inherits from its sync group. */
 export function applySyncGroupSettings(config: SyncGroupsConfig, instance: InstanceConfig): InstanceConfig {
   const otherMembers = findOtherGroupMembers(config, instance);
   if (otherMembers.length === 0) return instance;

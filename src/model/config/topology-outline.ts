@@ -17,7 +17,6 @@ export class TopologyOutline {
   #ipv4Realservers = 0;
   #ipv4ServicesWithAll = 0;
 
-  /** Returns the check for the entries of one more file. */
   addFile(text: string): EntryCheck {
     const isIpv4 = !IPV6_ADDRESS.test(text);
     const keys: string[] = [];

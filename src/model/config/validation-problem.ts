@@ -39,7 +39,6 @@ export type RawProblem = Omit<Problem, 'file'> & Position & { readonly hint?: Hi
 export interface Hint {
   /** The unknown key or value, which may be a word of another program. */
   readonly words?: readonly string[];
-  /** For an unknown key: the keys of its mapping. */
   readonly knownKeys?: readonly string[];
   /** Set if the value has the wrong shape, such as a scalar in the place of a mapping. */
   readonly isShape?: boolean;

@@ -16,9 +16,7 @@ import type { Mode, ServiceConfig } from './virtual-service.ts';
  * method. Each such path has one firewall mark, which all services that use the path share.
  */
 export interface ProbePath {
-  /** Address family of the VIP. */
   readonly family: Family;
-  /** Address of the realserver. */
   readonly address: Address;
   /** The port that NAT translates to; 0 leaves the port unchanged. */
   readonly port: number;

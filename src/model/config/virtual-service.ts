@@ -23,7 +23,6 @@ const modeSchema = service.shape.mode;
 export type Mode = Infer<typeof modeSchema>;
 
 const destinationSchema = z.object({
-  /** The realserver's name. */
   name: nameSchema,
   address: addressSchema,
   /**
@@ -99,7 +98,6 @@ export const serviceSchema = serviceFields.check(
 );
 export type ServiceConfig = Infer<typeof serviceSchema>;
 
-/** Counts the pairs of a service and one of its realservers. */
 export function countDestinations({ services }: { readonly services: readonly ServiceConfig[] }): number {
   return services.reduce((sum, { realservers }) => sum + realservers.length, 0);
 }

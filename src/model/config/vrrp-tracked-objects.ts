@@ -9,7 +9,6 @@ import type { InstanceConfig, TrackScriptConfig } from './vrrp-instance.ts';
 export interface TrackedObjects {
   readonly scripts: readonly TrackScriptConfig[];
   readonly services: readonly ServiceConfig[];
-  /** The absolute paths of the tracked files. */
   readonly files: readonly string[];
   readonly processes: readonly TrackedProcessConfig[];
 }

@@ -22,7 +22,6 @@ export interface Assessment {
   readonly isProbablyBlocked: boolean;
 }
 
-/** Assesses the part of the traffic that passes the filter. */
 export function assessFilter(
   filter: PacketFilter,
   inbound: readonly InboundTraffic[],

@@ -122,7 +122,6 @@ function matchesInterface(name: string, device: string): boolean {
   return /[+*]$/.test(name) ? device.startsWith(name.slice(0, -1)) : name === device;
 }
 
-/** Returns a clause that names the rule and its effect. */
 export function describeCapture({ table, rule, isCertain }: Capture, request: IncomingRequest): string {
   const endpoint = request.port === 0 ? request.address : formatListenAddress(request);
   const effect = isCertain ? 'takes the requests' : 'may take requests';

@@ -9,6 +9,7 @@ import { isSyncActive } from '../config/connection-sync.ts';
 import { getServiceFamily } from '../config/listeners.ts';
 import type { ServiceConfig } from '../config/virtual-service.ts';
 import { type Finding, hostFinding } from '../finding.ts';
+import { listFirst } from '../repeated-lines.ts';
 import type { Assessment, FirewallView } from './assess-traffic.ts';
 import { CAPTURE_FIX, describeCapture, findCapture } from './captured-traffic.ts';
 import type { InboundTraffic } from './inbound-traffic.ts';
@@ -16,7 +17,6 @@ import { formatFilter, type PacketFilter } from './packet-filter.ts';
 import type { FirewallRules } from './parse-listing.ts';
 import { describeTraffic } from './rule-text.ts';
 
-/** The sysctl that enables IP forwarding, by address family. */
 export const FORWARDING_SYSCTLS = { 4: 'net.ipv4.ip_forward', 6: 'net.ipv6.conf.all.forwarding' } as const;
 
 export function needsForwarding({ mode, sorry }: ServiceConfig): boolean {
@@ -31,14 +31,8 @@ export function listServicesNeeding(config: Config, sysctl: string): string[] {
     .map(({ name }) => name);
 }
 
-const MAX_NAMED_TRAFFIC = 3;
-
 export function describeTrafficList(assessments: readonly Assessment[]): string {
-  const all = [...new Set(assessments.map(({ traffic }) => describeTraffic(traffic)))];
-  return (
-    all.slice(0, MAX_NAMED_TRAFFIC).join(', ') +
-    (all.length > MAX_NAMED_TRAFFIC ? ` and ${all.length - MAX_NAMED_TRAFFIC} more` : '')
-  );
+  return listFirst([...new Set(assessments.map(({ traffic }) => describeTraffic(traffic)))]);
 }
 
 /** Traffic counts only if it is certain to be dropped, and if clients or the other directors depend on it. */

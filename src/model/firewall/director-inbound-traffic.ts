@@ -5,8 +5,7 @@ import { type BgpSession, listAnnouncedVips, listBgpSessions } from '../config/b
 import type { Config, DirectorConfig } from '../config/config.ts';
 import { getSyncInterface, isSyncActive } from '../config/connection-sync.ts';
 import { listTranslatedAddresses } from '../config/connection-tracking.ts';
-import type { InstanceMembership } from '../config/director-interfaces.ts';
-import { listMemberships } from '../config/director-interfaces.ts';
+import { type InstanceMembership, listMemberships } from '../config/director-interfaces.ts';
 import { getMetricsEndpoint } from '../config/metrics-endpoint.ts';
 import { listPeerSyncEndpoints, PEER_SYNC_PORT } from '../config/peer-sync-settings.ts';
 import { listInPathProbes, PROBE_PORTS } from '../config/via-vip-probes.ts';

@@ -1,7 +1,6 @@
 /** Parses a table from the output of `iptables -S` (iptables(8), iptables-extensions(8)). */
 
-import type { Family } from '../address.ts';
-import { parseAddressRange } from '../address.ts';
+import { type Family, parseAddressRange } from '../address.ts';
 import { QUOTED_PORT_EXPRESSIONS } from '../firewall-constants.ts';
 import {
   type Condition,

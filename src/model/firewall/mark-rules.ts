@@ -9,7 +9,6 @@ export interface MarkRule {
   /** Identifies the rule in messages. */
   readonly text: string;
   readonly mark: number;
-  /** The conditions of the rule, and of the jumps that lead to it. */
   readonly conditions: readonly NatCondition[];
 }
 

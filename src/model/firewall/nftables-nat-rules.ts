@@ -84,7 +84,6 @@ function parseRule(rule: Json, sets: NamedSets): NatRule[] {
   return [];
 }
 
-/** Returns the conditions that one statement adds to its rule. */
 export function parseNftablesConditions(statement: Json, sets: NamedSets): NatCondition[] {
   const match = getObject(statement, 'match');
   if (match !== undefined) return parseComparison(match['left'], match['op'], listElements(match['right'], sets));

@@ -8,7 +8,6 @@ export type Outcome = 'accept' | 'drop' | 'drop-invalid' | 'notrack';
 export interface Trace {
   /** Everything that may happen to the packet. */
   readonly outcomes: ReadonlySet<Outcome>;
-  /** The jumps that the packet may take. */
   readonly jumps: readonly { readonly from: string; readonly to: string }[];
 }
 

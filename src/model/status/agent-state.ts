@@ -239,7 +239,6 @@ export const agentState = z.object({
    * Older agents do not report it.
    */
   exchange: exchangeState.optional(),
-  /** The agent's current alarms, each as one sentence. */
   alarms: z.array(z.string()),
   /** The same alarms with their codes, since release 0.33.0. */
   findings: z.array(findingSchema).optional(),

@@ -11,7 +11,6 @@ export const alert = z.object({
   /** The time of the state change, in milliseconds since the Unix epoch. */
   at: z.number(),
   cluster: z.string(),
-  /** The director that sent the alert. */
   director: z.string(),
   /**
    * The kind of object that changed: a VRRP instance, a sync group, a realserver in a service, a whole service, the

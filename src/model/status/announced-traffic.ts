@@ -5,8 +5,7 @@
 import { memoize } from '../memoize.ts';
 import type { AgentState, ServiceState } from './agent-state.ts';
 import type { AnnouncementState } from './bgp-state.ts';
-import type { DirectorView } from './director-view.ts';
-import { isUnread, listReadStates } from './director-view.ts';
+import { type DirectorView, isUnread, listReadStates } from './director-view.ts';
 
 /** The kernel's estimates, per second. */
 export interface AnnouncedTraffic {
@@ -25,7 +24,6 @@ const mapVips = memoize(
   (all: readonly AnnouncementState[]) => new Map(all.flatMap(({ name, vips }) => vips.map((vip) => [vip, name]))),
 );
 
-/** Returns the name of this director's announcement that has a VIP of the service. */
 export function findServiceAnnouncement({ bgp }: AgentState, service: ServiceState): string | undefined {
   if (bgp === undefined) return undefined;
   const names = mapVips(bgp.announcements);

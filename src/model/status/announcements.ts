@@ -1,11 +1,12 @@
 /** Reads from the agents' states which directors announce which VIPs. */
 
+import { formatQuantity } from '../input-limits.ts';
 import { memoize } from '../memoize.ts';
+import { listFirst } from '../repeated-lines.ts';
 import type { AgentState } from './agent-state.ts';
 import { formatShare } from './announced-traffic.ts';
 import type { AnnouncementState, SessionState } from './bgp-state.ts';
-import type { DirectorView } from './director-view.ts';
-import { isRead, isUnread, listReadStates } from './director-view.ts';
+import { type DirectorView, isRead, isUnread, listReadStates } from './director-view.ts';
 
 const indexByName = memoize((all: readonly AnnouncementState[]) => new Map(all.map((own) => [own.name, own])));
 const collectExported = memoize((all: readonly SessionState[]) => new Set(all.flatMap(({ exported }) => exported)));
@@ -14,7 +15,6 @@ export function findAnnouncement(state: AgentState | null, name: string): Announ
   return state?.bgp && indexByName(state.bgp.announcements).get(name);
 }
 
-/** Lists the VIPs for which the director renews a lease. */
 export function listLeasedVips({ bgp }: AgentState): string[] {
   return bgp?.announcements.flatMap(({ state, vips }) => (state === 'announced' ? vips : [])) ?? [];
 }
@@ -40,7 +40,7 @@ export function isRouted(state: AgentState, { vips }: AnnouncementState): boolea
 }
 
 export function formatTooFewDirectors(announcement: string, left: number, needed: number): string {
-  return `announcement ${announcement} would be left with ${left} working director${left === 1 ? '' : 's'}, but needs ${needed} (min_directors)`;
+  return `announcement ${announcement} would be left with ${formatQuantity(left, 'working director')}, but needs ${needed} (min_directors)`;
 }
 
 /** Builds the table of announcements for `lvsctl status`, starting with the header row. */
@@ -68,8 +68,7 @@ export function formatExported({ bgp }: AgentState, { vips }: AnnouncementState)
 const MAX_SHOWN_VIPS = 3;
 
 export function formatVips(vips: readonly string[]): string {
-  const more = vips.length - MAX_SHOWN_VIPS;
-  return `${vips.slice(0, MAX_SHOWN_VIPS).join(' ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return listFirst(vips, MAX_SHOWN_VIPS, ' ');
 }
 
 /** Builds the table of BGP sessions for `lvsctl status`, starting with the header row. */

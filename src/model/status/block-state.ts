@@ -22,7 +22,6 @@ export const blocksState = z.object({
 });
 
 export const clusterBlock = blockState.extend({
-  /** The directors that have the block. */
   directors: z.array(z.string()),
 });
 

@@ -20,7 +20,6 @@ export const connectionReport = z.object({
   schema: z.literal(1),
   /** The time of the report, in milliseconds since the Unix epoch. */
   at: z.number(),
-  /** The number of connections that were read from the IPVS connection table. */
   read: z.number().int(),
   /** Whether the whole IPVS connection table was read. */
   isWhole: z.boolean(),

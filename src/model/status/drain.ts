@@ -68,7 +68,6 @@ export function findActiveDrain(
 /** Marks a weight of 0 that `lvsctl weight` has set. The directors store it like a drain. Never change this text. */
 const ZERO_WEIGHT_REASON = 'lvsctl weight';
 
-/** Returns the reason to store with a weight that an operator sets. */
 export function formatWeightReason(weight: number, reason: string | null): string | null {
   if (weight > 0) return reason;
   return reason === null ? ZERO_WEIGHT_REASON : `${ZERO_WEIGHT_REASON}: ${reason}`;

@@ -2,8 +2,7 @@
 
 import type { AgentState } from './agent-state.ts';
 import { listLeasedVips } from './announcements.ts';
-import type { DirectorView } from './director-view.ts';
-import { findReadState, listReadStates } from './director-view.ts';
+import { type DirectorView, findReadState, listReadStates } from './director-view.ts';
 
 export interface ExternalVipHolder {
   readonly director: string;
@@ -26,7 +25,6 @@ export function findExternalVipHolders(states: readonly (AgentState | null)[], v
   });
 }
 
-/** Lists the external VIPs that any of the agents knows. */
 export function listExternalVips(states: readonly (AgentState | null)[]): string[] {
   return [...new Set(states.flatMap((state) => state?.externalVips?.map(({ address }) => address) ?? []))];
 }

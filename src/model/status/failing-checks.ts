@@ -6,8 +6,7 @@
 import { formatDestinationLabel } from '../destination-label.ts';
 import { formatCount } from '../input-limits.ts';
 import { mergeRepeats } from '../repeated-lines.ts';
-import type { DirectorView } from './director-view.ts';
-import { isRead } from './director-view.ts';
+import { type DirectorView, isRead } from './director-view.ts';
 import { formatUtcTime } from './drain.ts';
 
 /**

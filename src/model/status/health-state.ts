@@ -43,7 +43,6 @@ export const checkState = z.object({
  * and slow start.
  */
 export const policyState = z.object({
-  /** The service name. */
   name: z.string(),
   quorum: z.object({
     state: openEnum(['up', 'down', 'unknown']),

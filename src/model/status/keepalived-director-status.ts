@@ -31,7 +31,6 @@ function findAdvertReceiver(
   return undefined;
 }
 
-/** Builds the row of the VRRP table for a director that runs keepalived. */
 export function buildUnmanagedRow(
   name: string,
   director: string,

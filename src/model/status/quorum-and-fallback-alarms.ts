@@ -10,7 +10,6 @@ import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 import { listRoleHolders } from './roles-and-standbys.ts';
 
-/** Returns one alarm for each problem of the service. */
 export function listPolicyAlarms(policy: PolicyState): Finding[] {
   const { name, quorum, sorry, failOpen } = policy;
   const alarms: Finding[] = [];

@@ -1,4 +1,5 @@
 /** Says in one sentence why each director serves its VIPs or does not, and what would change that. */
+import { listFirst } from '../repeated-lines.ts';
 import type { AgentState } from './agent-state.ts';
 
 /** Returns undefined for an agent before release 0.31.0. */
@@ -17,9 +18,6 @@ const MAX_NAMES = 3;
 
 export function listServingReasons(states: readonly AgentState[]): string[] {
   return states.flatMap(({ director, decisions = [] }) =>
-    decisions.map(({ names, reason }) => {
-      const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
-      return `${names.slice(0, MAX_NAMES).join(', ')}${more}: ${director} ${reason}`;
-    }),
+    decisions.map(({ names, reason }) => `${listFirst(names, MAX_NAMES)}: ${director} ${reason}`),
   );
 }

@@ -4,7 +4,6 @@
  */
 import type { InstanceState } from './agent-state.ts';
 
-/** A director that is MASTER. */
 export interface Master {
   readonly director: string;
   /** When the director reported this state, according to its own clock. */

@@ -1,6 +1,7 @@
 /** Builds the tables of `lvsctl status`. The IPVS table uses the familiar format of `ipvsadm -Ln`. */
 
 import { formatEndpoint } from '../address.ts';
+import { formatQuantity } from '../input-limits.ts';
 import type { DestinationState, InstanceState, ServiceState } from './agent-state.ts';
 import { type DirectorView, isUnread, listReadStates } from './director-view.ts';
 import { buildUnmanagedRow } from './keepalived-director-status.ts';
@@ -97,5 +98,5 @@ function formatRole(
     .flatMap((state) => state.relays ?? [])
     .filter((relay) => relay.instance === name);
   const count = relays.reduce((sum, { connections }) => sum + connections, 0);
-  return `${state} (lame duck${relays.length === 0 ? '' : `, ${count} connection${count === 1 ? '' : 's'}`})`;
+  return `${state} (lame duck${relays.length === 0 ? '' : `, ${formatQuantity(count, 'connection')}`})`;
 }

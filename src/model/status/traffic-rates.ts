@@ -23,7 +23,6 @@ export interface RatedService {
 
 const COUNTERS = ['connections', 'inPackets', 'outPackets', 'inBytes', 'outBytes'] as const;
 
-/** Returns the traffic rates of each IPVS destination, and the total rates of each service. */
 export function collectRates(services: readonly ServiceState[]): RatedService[] {
   return services.map((service) => {
     const destinations = service.destinations.map((destination) => ({

@@ -1,4 +1,5 @@
 /** Formats alarms for conflicts on the network: other hosts that use our VIPs, and other routers that use our VRID. */
+import { listFirst } from '../repeated-lines.ts';
 import type { InstanceState } from './agent-state.ts';
 
 type InstanceIdentity = Pick<InstanceState, 'name' | 'vrid' | 'interface' | 'version'> & {
@@ -20,9 +21,7 @@ export function formatVridConflictAlarm(
   router: ConflictingRouter,
 ): string {
   const { source, isKnown, addresses, priority } = router;
-  const shown = addresses.slice(0, MAX_LISTED_ADDRESSES).join(' ');
-  const more = addresses.length > MAX_LISTED_ADDRESSES ? ` and ${addresses.length - MAX_LISTED_ADDRESSES} more` : '';
-  const what = `${source} advertises ${shown}${more} (version ${router.version}, priority ${priority})`;
+  const what = `${source} advertises ${listFirst(addresses, MAX_LISTED_ADDRESSES, ' ')} (version ${router.version}, priority ${priority})`;
   if (!isKnown && addresses.some((address) => vips.includes(address)))
     return `a router that is not in the topology is MASTER for VIPs of ${name} (VRID ${vrid} on ${on}): ${what}; if it is a director that was removed, run \`systemctl disable --now lvs-agent\` on it`;
   if (!isKnown) return `an unknown router uses VRID ${vrid} on ${on}, which belongs to ${name}: ${what}`;
@@ -30,7 +29,6 @@ export function formatVridConflictAlarm(
   return `the settings of VRID ${vrid} on ${on} differ between routers: ${what}; ${ours}`;
 }
 
-/** Formats the alarm for another host that answers for a VIP. */
 export function formatAddressConflictAlarm(
   { name, vips, probingVips = [] }: InstanceState,
   owner: NonNullable<InstanceState['owners']>[number],

@@ -41,7 +41,6 @@ const hmacState = z.object({
    * turned off: it is no longer configured here, but other directors may still sign.
    */
   mode: openEnum(['receive', 'permissive', 'enforce', 'off']),
-  /** The ID of the HMAC key in the configuration. */
   keyId: z.number().int().nullable(),
   /** The ID of the HMAC key that currently signs advertisements, or null if advertisements are sent unsigned. */
   signsWith: z.number().int().nullable(),
@@ -68,7 +67,6 @@ export const instanceState = z.object({
   version: z.literal([2, 3]),
   interface: z.string(),
   state: openEnum(VRRP_STATES),
-  /** When the instance entered its current VRRP state. */
   since: z.number(),
   /** The cause of the last transition, one sentence. */
   cause: z.string(),

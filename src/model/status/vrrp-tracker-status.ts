@@ -25,7 +25,6 @@ export function formatTrackerAlarm(tracker: TrackerState): string[] {
   return [`${kind} ${name} ${describeTrackerState(kind, state)}${reversed}${why}`];
 }
 
-/** A tracker, with the VRRP instance or the announcement that it belongs to. */
 export interface OwnedTracker {
   readonly tracker: TrackerState;
   /** null for a tracker of an announcement. */

@@ -10,7 +10,7 @@ describe('byte cursors', () => {
   });
 
   it('patches what was written before', () => {
-    const out = new Writer(2).zeros(8).patchU16(0, 0x0102).patchU16Host(2, 0x0102).patchU32Host(4, 0x0102_0304);
+    const out = new Writer(2).zeros(8).patchU16(0, 0x0102).patchU16(2, 0x0201).patchU32Host(4, 0x0102_0304);
     expect([...out.done()]).toEqual([1, 2, 2, 1, 4, 3, 2, 1]);
   });
 
@@ -32,14 +32,12 @@ describe('byte cursors', () => {
   });
 
   it('reads 64 bits and signed numbers', () => {
-    expect(new Reader(Uint8Array.of(1, 0, 0, 0, 1, 0, 0, 0)).u64Host()).toBe(0x1_0000_0001);
     expect(new Reader(Uint8Array.of(254, 255, 255, 255)).i32Host()).toBe(-2);
   });
 
   it.each([
     ['u16', (input: Reader) => input.u16()],
     ['u32', (input: Reader) => input.u32()],
-    ['u64Host', (input: Reader) => input.u64Host()],
     ['bytes', (input: Reader) => input.bytes(2)],
     ['a negative length', (input: Reader) => input.skip(-1)],
   ])('throws when reading past the end: %s', (_name, read) => {

@@ -5,8 +5,9 @@ import { describe, expect, inject, it } from 'vitest';
 import type { Inventory } from '../../../src/controller/inventory/host.ts';
 import { matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 import { expandRange } from '../../../src/controller/inventory/host-range.ts';
-import { parseSshArguments, splitWords } from '../../../src/controller/inventory/ssh-arguments.ts';
+import { parseSshArguments } from '../../../src/controller/inventory/ssh-arguments.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
+import { splitCommandLine } from '../../../src/model/split-command-line.ts';
 import { loadCases } from '../../model/config/validation-cases.ts';
 import { expectSameAsAnsible } from './ansible-golden.ts';
 import { loadInventory } from './load-single-file.ts';
@@ -127,7 +128,7 @@ describe('ssh arguments', () => {
     const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
     fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
-        expect(splitWords(words.map(quoted).join(' '))).toEqual(words);
+        expect(splitCommandLine(words.map(quoted).join(' '))).toEqual(words);
       }),
     );
   });

@@ -154,7 +154,6 @@ function getSuspectFields({ usualMs, doubt }: CheckState, { ok }: ProbeResult, t
   return { doubt: doubt === 'late' ? 'slow' : undefined, usualMs: updateUsualMs(usualMs, tookMs) };
 }
 
-/** Returns how many consecutive probe results are needed to change the status. */
 function countResultsNeeded(
   { verdict, falls, startsUp, isProvisional, ranMs }: CheckState,
   timing: CheckTiming,

@@ -26,7 +26,6 @@ export interface ProbeSpec {
   readonly path?: ProbePath;
 }
 
-/** A destination of a service and the keys of its probes. */
 export interface CheckedDestination {
   readonly service: string;
   /** The realserver's name, or {@link SORRY_SERVER_NAME}. */

@@ -232,7 +232,6 @@ function sumWeights(members: readonly ServiceMember[], isAlive: MemberTest): Hea
   };
 }
 
-/** Whether fail-open keeps this failing realserver in service. */
 export function isKeptByFailOpen({ failOpen }: Pick<ServiceHealth, 'failOpen'>, realserver: string): boolean {
   return failOpen.open?.held.has(realserver) ?? false;
 }

@@ -21,7 +21,6 @@ export interface ServingStandbys {
 export interface StandbyInputs {
   readonly needed: number;
   readonly failBackAfterMs: number;
-  /** The weight of the normal realservers that can serve. */
   readonly normal: HealthyWeight;
   /** Whether any standby can serve. */
   readonly hasStandby: boolean;

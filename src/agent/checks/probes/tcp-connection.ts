@@ -137,7 +137,6 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   EMFILE: 'cannot be checked: the agent has too many open files (EMFILE)',
 };
 
-/** Formats a socket error with the target and the stage of the probe. */
 export function formatSocketError(
   spec: ProbeSpec,
   error: Pick<NodeJS.ErrnoException, 'code'> & { message?: string },

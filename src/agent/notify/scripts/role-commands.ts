@@ -28,7 +28,6 @@ export interface RoleCommandsOptions extends Omit<NotifierOptions, 'onProgress'>
 
 const ROLE_POLL_MS = 1_000;
 
-/** One subject in one role. */
 interface Watch extends MasterHistory {
   change: StateChange;
   confirmation: NotifyState['confirmation'];

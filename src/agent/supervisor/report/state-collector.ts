@@ -3,8 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { getDrainSettings } from '../../../model/config/drain-settings.ts';
 import { getVrrpParameters } from '../../../model/config/vrrp-compatibility.ts';
-import type { Finding } from '../../../model/finding.ts';
-import { hasCode } from '../../../model/finding.ts';
+import { type Finding, hasCode } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { CAPABILITIES } from '../../../model/status/capabilities.ts';
 import type { Trial } from '../../config/active-config.ts';

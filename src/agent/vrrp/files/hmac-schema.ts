@@ -16,7 +16,6 @@ const hmacSettings = z.nullable(z.object({ mode: hmacModeSchema, key: hmacKeySch
  */
 const rotationSchema = z.object({ wanted: hmacSettings, sends: hmacSettings, former: z.array(hmacSettings) });
 
-/** The format of hmac.json, which has the rotation state of each instance. */
 export const ROTATIONS_FORMAT: StateFormat<KeyRotations> = {
   name: 'rotations',
   schema: dictionary(rotationSchema),

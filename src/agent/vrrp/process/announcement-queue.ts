@@ -26,7 +26,6 @@ interface InterfaceQueue {
 }
 
 export class AnnouncementQueue {
-  /** The announcement queue of each interface, keyed by interface name. */
   readonly #queues = new Map<string, InterfaceQueue>();
 
   /**

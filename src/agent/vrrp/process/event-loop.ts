@@ -365,7 +365,6 @@ export class VrrpLoop {
     return toInterfaceStates(host, this.#interfaces.problems);
   }
 
-  /** Adds back VIPs that another program deleted. */
   #restoreDeletedAddresses(host: NetworkSnapshot): void {
     const isPresent = createPresenceCheck(host);
     const masters = [...this.#router.table.instances.values()].filter(({ state }) => state === 'MASTER');

@@ -48,7 +48,6 @@ export class InterfaceWatcher {
     return { links, addresses: addresses.addresses() };
   }
 
-  /** Whether an interface had this MAC at the last read. */
   isOwnMac(mac: string | null): boolean {
     return this.#ownMacs.has(mac);
   }

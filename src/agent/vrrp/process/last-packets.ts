@@ -14,9 +14,7 @@ interface PacketInfo {
 }
 
 export interface InstanceLastPackets {
-  /** The last accepted advertisement. */
   readonly accepted: (PacketInfo & { readonly priority: number }) | null;
-  /** The last dropped packet for each drop reason. */
   readonly dropped: Readonly<Partial<Record<DropReason, PacketInfo>>>;
 }
 

@@ -12,7 +12,6 @@ export interface NetworkSnapshot {
 /** Prefix of the alias (IFLA_IFALIAS) of the virtual MAC interfaces that lvs-agent creates. The VRID follows it. */
 export const VIRTUAL_MAC_ALIAS_PREFIX = 'lvs-agent: virtual router ';
 
-/** Whether lvs-agent created this link for a virtual MAC. */
 export function isVirtualMacLink({ alias }: Link): boolean {
   return alias.startsWith(VIRTUAL_MAC_ALIAS_PREFIX);
 }

@@ -17,7 +17,6 @@ const SLICE_MS = 20;
 
 export class VirtualInterfaces {
   readonly #timing: TaskTiming;
-  /** The interfaces that are waiting to be brought down. */
   readonly #goingDown = new Set<string>();
   #isSliceScheduled = false;
   readonly #macvlans: Macvlans;
@@ -65,7 +64,6 @@ export class VirtualInterfaces {
     return now;
   }
 
-  /** Brings up the interfaces of instances that have their VIPs. */
   bringUpActive({ after }: InstanceChanges): void {
     for (const { setup, holdsAddresses } of after.values())
       if (holdsAddresses) this.#bringUp(setup.virtualMac?.interface);

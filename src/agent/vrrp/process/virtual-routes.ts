@@ -2,8 +2,7 @@
  * Keeps the routes of the instances that are MASTER in the kernel, and no others. The routes are added again every
  * second, because the kernel sends no event when it removes an IPv4 route together with its interface or address.
  */
-import type { RouteConfig } from '../../../model/route.ts';
-import { formatRoute } from '../../../model/route.ts';
+import { formatRoute, type RouteConfig } from '../../../model/route.ts';
 import type { Routes } from '../../kernel/rtnetlink-routes.ts';
 import type { Effect, Instance } from '../protocol/instance-state.ts';
 import type { InstanceChanges } from '../protocol/router-scheduler.ts';
@@ -38,7 +37,6 @@ export class VirtualRoutes {
     this.#logChange = createChangeLogger(log);
   }
 
-  /** Schedules the changes of the routes that follow from a change of the instances. */
   update({ before, after }: InstanceChanges, effects: readonly Effect[]): void {
     const hasChanged = after.entries().some(([name, instance]) => getRoutes(instance) !== getRoutes(before.get(name)));
     // A new VIP may make the gateway of a missing route reachable.

@@ -21,7 +21,6 @@ export interface ProbedLink {
   readonly family: Family;
 }
 
-/** The addresses to probe on one interface. */
 export interface ProbeTargets {
   readonly interface: string;
   /** The VIPs to check for conflicts. */

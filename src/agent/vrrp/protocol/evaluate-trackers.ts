@@ -104,7 +104,6 @@ function listVipInterfaceFaults(setup: InstanceSetup, { interfaces }: TrackedSta
   ];
 }
 
-/** Returns all trackers of the instance with their current state. */
 export function listTrackerStatuses({ track }: InstanceSetup, tracked: TrackedState): TrackerStatus[] {
   const links = Object.fromEntries(
     track.interfaces.map(({ name }): [string, TrackerState] => {

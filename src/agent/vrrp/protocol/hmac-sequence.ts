@@ -6,7 +6,6 @@
 
 const TICKS_PER_MS = 65.536;
 
-/** Returns the lowest sequence number that has the given timestamp. */
 export function sequenceAt(epochMs: number): bigint {
   return BigInt.asUintN(64, BigInt(Math.floor(epochMs * TICKS_PER_MS)) << 16n);
 }

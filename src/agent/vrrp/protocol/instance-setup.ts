@@ -7,7 +7,6 @@ import type { Address } from '../../../model/address.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/** A VIP of the instance, with its resolved interface. */
 export interface VirtualAddress extends VipConfig {
   readonly interface: string;
 }

@@ -131,9 +131,7 @@ export interface Instance {
   /** The number of `send` effects. The status counts only the packets that the kernel accepted (raw-sockets.ts). */
   readonly advertsSent: number;
   readonly advertsReceived: number;
-  /** Number of state transitions. */
   readonly transitions: number;
-  /** Number of dropped packets, by reason. */
   readonly dropped: Readonly<Record<string, number>>;
 }
 
@@ -297,7 +295,6 @@ export interface Step {
   readonly effects: readonly Effect[];
 }
 
-/** Creates an instance in the INIT state. */
 export function newInstance(setup: InstanceSetup, nowMs: number): Instance {
   return {
     setup,

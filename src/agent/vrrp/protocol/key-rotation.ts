@@ -21,7 +21,6 @@ export type HmacSettings = {
 } | null;
 
 export interface KeyRotation {
-  /** The HMAC settings in the current configuration. */
   readonly wanted: HmacSettings;
   /** The HMAC settings that this director sends with. All peers accept these settings. */
   readonly sends: HmacSettings;
@@ -83,7 +82,6 @@ function isSameSettings(settings: HmacSettings, other: HmacSettings): boolean {
   return settings?.mode === other?.mode && settings?.key === other?.key;
 }
 
-/** Returns the HMAC settings of an instance configuration. */
 export function getHmacSettings({ hmac }: Pick<InstanceConfig, 'hmac'>): HmacSettings {
   return hmac === null ? null : { mode: hmac.mode, key: hmac.key.value };
 }

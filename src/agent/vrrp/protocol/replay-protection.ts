@@ -7,7 +7,6 @@
 import { aheadMs, isAfter, sequenceAt } from './hmac-sequence.ts';
 import { type ClockReading, MAX_SLEW_MS } from './hmac-signing-clock.ts';
 
-/** Replay protection state for one sender. */
 export interface SenderState {
   /** Sequence number of the last accepted advertisement, or null if there is none. */
   readonly lastSequence: bigint | null;
@@ -22,7 +21,6 @@ export interface SenderState {
 export interface ClockTolerance {
   /** Maximum difference between the sender's time and ours. */
   readonly windowMs: number;
-  /** The advertisement interval. */
   readonly intervalMs: number;
   /**
    * How far ahead of the local wall clock a sender's timestamps must have been before they may jump back. Any smaller

@@ -49,7 +49,6 @@ export class RouterScheduler {
   #groups: ReadonlyMap<string | null, readonly string[]> = new Map();
   /** The faults of each sync group member, without those of the other members. */
   readonly #ownFaults = new Map<string, string>();
-  /** The links of the instances that wait for replies to probes. */
   readonly #probedLinks = new Map<string, readonly ProbedLink[]>();
   /** The names of the instances, by configured VIP. */
   #owners: ReadonlyMap<string, readonly { readonly name: string }[]> = new Map();

@@ -122,7 +122,6 @@ export interface Probing {
    * arrived since that time.
    */
   readonly sinceMs: number | null;
-  /** Number of probes sent in the current round. */
   readonly sent: number;
   /**
    * When the check for other hosts that use the VIPs must continue, or null between two rounds of probes. This is the

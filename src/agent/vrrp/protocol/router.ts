@@ -14,8 +14,8 @@ import { getAddressLossDeadlineMs, mergeTrackerStates, updateInterfaceFacts } fr
 import type { Instance } from './instance-state.ts';
 import { reconfigureRouter } from './reconfigure-router.ts';
 import { computeEligibility, RouterDraft } from './router-draft.ts';
-import type { Router, RouterEvent, RouterStep } from './router-state.ts';
-import { type RouterMaps, RouterTable } from './router-table.ts';
+import type { Router, RouterEvent } from './router-state.ts';
+import type { RouterMaps, RouterTable } from './router-table.ts';
 import { checkStaleMaster, forgetStaleMastersOfOtherStates, recordMasterClaim } from './stale-master.ts';
 import { nextDeadlineMs } from './state-machine.ts';
 import { alignSyncGroups, dispatchAdvertisement, handOverGroup } from './sync-group.ts';
@@ -25,14 +25,6 @@ const NEVER = Number.POSITIVE_INFINITY;
 export function newRouter(startedAtMs: number): Router {
   const around = { interfaces: {}, scripts: {}, services: {}, files: {}, ready: false, startedAtMs };
   return { instances: {}, around, holds: [], probing: {} };
-}
-
-/** Applies one event to the router. Never throws. An event for an unknown instance is ignored. */
-export function stepRouter(router: Router, event: RouterEvent, nowMs: number): RouterStep {
-  const table = new RouterTable(router);
-  const draft = applyEvent(table, event, nowMs);
-  table.update(draft, event.scope);
-  return { router: table.toRouter(), effects: draft.effects };
 }
 
 /** Returns the new state of the instances in the event's scope, and the effects. Does not change the table. */

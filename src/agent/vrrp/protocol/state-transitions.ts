@@ -81,7 +81,6 @@ export function adoptMaster(instance: Instance, nowMs: number, announces: boolea
   return { instance: enterState(held.instance, 'MASTER', nowMs, cause), effects: held.effects };
 }
 
-/** Adds the VIPs and announces them. */
 function takeAddresses(instance: Instance, nowMs: number): Step {
   const { garp } = instance.setup;
   const again = Array.from({ length: garp.again }, () => nowMs + garp.againAfterMs);

@@ -67,7 +67,6 @@ export function applyHolds(
   };
 }
 
-/** Returns the reasons of the holds that put an instance into FAULT. */
 export function listHoldFaults(holds: readonly Hold[], name: string, nowMs: number): string[] {
   return listHoldsOf(holds, name)
     .filter(({ isFault }) => isFault)

@@ -7,7 +7,6 @@ import type { Address } from '../../../model/address.ts';
 import type { TrackerState as TrackerReport } from '../../../model/status/agent-state.ts';
 import type { Restraints } from './instance-state.ts';
 
-/** The state and recent history of one interface. */
 export interface InterfaceFacts {
   /** Since when the interface has been up with a carrier (monotonic ms); null if it is down or missing. */
   readonly upSinceMs: number | null;

@@ -1,8 +1,9 @@
 /** Asks the agent on one director to send a test alert. */
+
 import type { AlertsConfig } from '../../../model/config/config.ts';
 import { type AlertTestResult, alertTestReport } from '../../../model/status/alert-test.ts';
-import { AgentFailure } from '../../reach/agent-client/agent-failure.ts';
-import { createAgentClient, createDialer, parseErrorResponse } from '../../reach/agent-client/client.ts';
+import { invalidResponse, rejection } from '../../reach/agent-client/agent-failure.ts';
+import { AgentClient } from '../../reach/agent-client/client.ts';
 import { createHostFailure, HostError, type HostFailure } from '../../reach/host-failure.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 
@@ -16,7 +17,7 @@ export interface DirectorResult {
 /** The agent ends the test after 60 s. */
 const TIMEOUT_MS = 70_000;
 
-/** @throws HostError, AgentFailure, ConnectionFailure */
+/** @throws HostError, ConnectionFailure */
 export async function testDirector(
   director: string,
   connection: Connection,
@@ -27,14 +28,14 @@ export async function testDirector(
 }
 
 async function requestTest(director: string, connection: Connection): Promise<AlertTestResult[]> {
-  const client = createAgentClient(director, createDialer(connection));
+  const client = new AgentClient(director, connection);
   const response = await client.request('POST', '/v1/alerts/test', {}, { timeoutMs: TIMEOUT_MS });
   if (response.status === 404)
     throw new HostError(director, 'the agent is too old to send a test alert', ['update it with: lvsctl apply']);
-  if (response.status !== 200) throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(response) });
+  if (response.status !== 200) throw rejection(director, response.status, response.json);
   const report = alertTestReport.safeParse(response.json);
   if (report.success) return report.data.channels;
-  throw new AgentFailure(director, { kind: 'malformed', why: 'not the result of an alert test' });
+  throw invalidResponse(director, 'not the result of an alert test');
 }
 
 /** A test of the director's earlier settings must not pass for a test of the topology. */

@@ -169,10 +169,7 @@ function requireSafeChange(view: ClusterSnapshot, { allowDowngrade, allowRemoval
   requireRemovalsAllowed(view, allowRemovals);
 }
 
-/**
- * Takes the topology, hosts and service from a saved plan. The command line may override the inventory, because
- * connection settings can change.
- */
+/** The command line may override the saved inventory, because connection settings can change. */
 function mergeSavedPlanOptions(
   { topology, inventory, limit, service }: SavedPlan,
   cliOptions: ApplyOptions,
@@ -260,10 +257,7 @@ function planRemainingChanges({ hosts, shared }: Run): HostPlan[] {
   );
 }
 
-/**
- * Prints the plan without applying it. This is done with `--check`, when there are no changes, and when a problem
- * blocks the apply.
- */
+/** For `--check`, a plan without changes, and a blocked apply. */
 function printPlanOnly(
   plans: readonly HostPlan[],
   details: PlanDetails,

@@ -4,8 +4,7 @@ import { containsNetwork, formatClientNetwork, parseClientNetwork } from '../../
 import { collectBlocks } from '../../../model/status/blocks.ts';
 import { unblockClients } from '../../jobs/block/block-clients.ts';
 import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
-import type { CommandProblem } from '../../output/command-result.ts';
-import { finishCommand } from '../../output/command-result.ts';
+import { type CommandProblem, finishCommand } from '../../output/command-result.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';

@@ -28,10 +28,7 @@ const GLOBAL_FLAGS = [
   '--help',
 ];
 
-/**
- * Maps the name of a command-line argument or option to the names that shell completion offers for it. For example,
- * `--to` completes to the directors in the topology.
- */
+/** The names that the shell offers for each argument or option. */
 const NAME_KINDS: readonly (readonly [name: RegExp, kind: keyof TopologyNames | 'hosts'])[] = [
   [/^(rs|realserver)$/, 'realservers'],
   [/^service$/, 'services'],

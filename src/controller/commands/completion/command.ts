@@ -67,10 +67,7 @@ async function completeWords(typed: readonly string[], catalogue: readonly Comma
   });
 }
 
-/**
- * Returns the names that the topology defines, for use as completions. Returns empty lists if the topology is missing
- * or invalid, for example while it is being edited.
- */
+/** The lists are empty if the topology is missing or invalid, as it is while someone edits it. */
 async function loadTopologyNames(topology: string | undefined): Promise<TopologyNames> {
   const loaded = await loadTopologyFile({ topology }).catch(() => null);
   if (loaded === null || 'problems' in loaded) return { directors: [], realservers: [], services: [], instances: [] };

@@ -28,7 +28,6 @@ import { createClusterAccess } from './cluster-access.ts';
 
 export interface DirectorAgents {
   readonly config: Config;
-  /** States of the directors that responded. */
   readonly states: readonly AgentState[];
   readonly agents: ReadonlyMap<string, DirectorAgent>;
   readonly absent: readonly DirectorFailure[];

@@ -7,18 +7,11 @@ import { EXIT, type ExitCode } from '../../output/exit-code.ts';
 import { getSystem } from '../../system.ts';
 
 export interface Interrupt {
-  /**
-   * A signal that aborts on the first Ctrl-C. The run must then start no new work, and must stop waiting for work that
-   * has not started.
-   */
+  /** Aborts on the first Ctrl-C. The run must then start no new work, nor wait for any. */
   readonly first: AbortSignal;
-  /**
-   * A signal that aborts on the second Ctrl-C. It also aborts immediately on SIGTERM or SIGHUP, because no operator is
-   * then waiting for an orderly stop.
-   */
+  /** Aborts on the second Ctrl-C, and at once on SIGTERM or SIGHUP, when no operator is waiting. */
   readonly signal: AbortSignal;
   stopping(): boolean;
-  /** Removes the signal handlers. */
   end(): void;
 }
 
@@ -43,10 +36,7 @@ export function handleInterrupts(onFirst: () => void): Interrupt {
   };
 }
 
-/**
- * Runs `work` until SIGINT, SIGTERM or SIGHUP aborts it, and then returns exit code 130. If stdout is closed instead,
- * for example by `| head`, the work is aborted and the exit code is 0.
- */
+/** A signal aborts the work with exit code 130. A closed stdout, as with `| head`, aborts it with 0. */
 export async function runUntilInterrupted(work: (signal: AbortSignal) => Promise<void>): Promise<ExitCode> {
   const controller = new AbortController();
   const abort = (): void => controller.abort();

@@ -3,8 +3,7 @@
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { DirectorPool } from '../../reach/director-pool.ts';
-import type { LockHolder, LockOptions } from '../../reach/lock.ts';
-import { LockHeldError } from '../../reach/lock.ts';
+import { LockHeldError, type LockHolder, type LockOptions } from '../../reach/lock.ts';
 
 /** Takes the cluster lock until the pool is closed. `signal` interrupts the wait for it. */
 export function lockDirectors(

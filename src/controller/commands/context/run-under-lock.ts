@@ -1,6 +1,7 @@
 /** Runs work on hosts while holding the cluster lock, with progress output, run history and Ctrl-C handling. */
 
 import type { Config } from '../../../model/config/config.ts';
+import { formatQuantity } from '../../../model/input-limits.ts';
 import type { ClusterSnapshot } from '../../judge/plan/cluster-snapshot.ts';
 import type { ClusterContext } from '../../judge/plan/plan.ts';
 import type { Output } from '../../output/output.ts';
@@ -25,15 +26,9 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly config: Config;
   readonly hostSnapshots: readonly HostSnapshot[];
   readonly shared: ClusterContext;
-  /**
-   * Recomputes the desired state from the host state that was read again after the lock was acquired. If omitted, the
-   * desired state is unchanged.
-   */
+  /** Recomputes the desired state from the facts that were read under the lock. */
   readonly rebuild?: (hostSnapshots: readonly HostSnapshot[]) => ClusterSnapshot;
-  /**
-   * Repeats the safety checks on the host state that was read again after the lock was acquired. The function throws to
-   * cancel the work.
-   */
+  /** Repeats the safety checks on the facts that were read under the lock. It throws to cancel the work. */
   readonly recheck?: (now: ClusterSnapshot) => void;
   /** Directors that the run skips. */
   readonly absent: readonly string[];
@@ -154,7 +149,7 @@ function showRunEvent(event: RunEvent, progress: ReturnType<typeof createProgres
     const count = event.changes.length;
     progress.done(
       event.host,
-      count === 0 ? event.what : `${event.what} (${count} change${count === 1 ? '' : 's'})`,
+      count === 0 ? event.what : `${event.what} (${formatQuantity(count, 'change')})`,
       'changed',
     );
   }
@@ -170,9 +165,7 @@ function stripHostPrefix(host: string, message: string): string {
   return message.startsWith(`${host} (`) ? message.slice(host.length + 2).replace('):', ':') : message;
 }
 
-/**
- * The timeout for connecting to a director that `--limit` excludes. It is short, because such a director is often down.
- */
+/** This is short, because a director that `--limit` excludes is often down. */
 const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface ExcludedDirectors {

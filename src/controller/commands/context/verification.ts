@@ -6,18 +6,12 @@ import type { CommandProblem } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 import type { Connect, Connection, HostConnection } from '../../transport/ssh/connection.ts';
 
-/**
- * The timeout for connecting to hosts that only the verification uses. It is short, because the command itself does not
- * need these hosts, and one of them may be down.
- */
+/** This is short, because only the verification needs these hosts, and one of them may be down. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /** The number of findings of each severity that are printed without -v. */
 const MAX_PRINTED = { failure: 10, warning: 10, 'not-verified': 1 } as const;
 
-/**
- * Runs `work` with the open connections and with connections to more hosts. A host that cannot be reached is left out,
- * and the verification reports it as not verified.
- */
+/** A host that cannot be reached is left out, and the verification reports it as not verified. */
 export async function withMoreConnections<Result>(
   open: readonly Connection[],
   more: readonly HostConnection[],
@@ -54,7 +48,6 @@ export function printVerification({ findings }: VerificationReport, output: Outp
   }
 }
 
-/** Returns the problem of a command whose verification has failed. */
 export function listVerificationProblems(report: VerificationReport | null): CommandProblem[] {
   const failure = report?.findings.find(({ severity }) => severity === 'failure');
   if (failure === undefined) return [];

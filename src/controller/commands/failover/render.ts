@@ -31,7 +31,6 @@ export function listHandOverProblems(move: FailoverMove, result: HandOverResult)
     : [{ kind: 'policy', message: `${from} must keep running: ${unfinished}`, hints: [] }];
 }
 
-/** Prints what a hand-over has changed. */
 export function printHandOverResult(output: Output, move: FailoverMove, result: HandOverResult): void {
   if (result.outcome !== 'done') return;
   const { seconds, left, lost, estimated, uncounted, resyncing } = result;

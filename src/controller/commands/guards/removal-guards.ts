@@ -10,13 +10,9 @@ import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
-import type { InUseReason } from '../../steps/take-out/hosts-in-use.ts';
-import { findInUseReasons } from '../../steps/take-out/hosts-in-use.ts';
+import { findInUseReasons, type InUseReason } from '../../steps/take-out/hosts-in-use.ts';
 
-/**
- * Lists the services that the change removes, if there are so many that `--allow-removals` is required. Otherwise
- * returns an empty list.
- */
+/** Empty unless so many services are removed that `--allow-removals` is required. */
 export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): readonly string[] {
   const { what, isLarge } = findRemovals(config, collectAgentStates(hostSnapshots));
   return isLarge ? what : [];

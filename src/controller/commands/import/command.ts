@@ -113,10 +113,7 @@ function readText(path: string): string {
   }
 }
 
-/**
- * Resolves `include` as keepalived does: the pattern is relative to the including file and may contain wildcards.
- * Unlike keepalived, this resolver reports a missing file.
- */
+/** As in keepalived, a pattern is relative to the including file. Unlike there, a missing file is reported. */
 const include: IncludeResolver = (pattern, from) => {
   const folder = dirname(resolve(from));
   let current = pattern;

@@ -77,10 +77,7 @@ async function renderFiles(template: Template): Promise<StarterFile[]> {
   ];
 }
 
-/**
- * Writes either all files or none. The `wx` flag prevents overwriting a file
- * that was created after the caller checked for existing files.
- */
+/** Writes all files or none. `wx` protects a file that was created after the caller's check. */
 async function writeStarterFiles(dir: string, files: readonly StarterFile[]): Promise<void> {
   await mkdir(dir, { recursive: true });
   const written: string[] = [];

@@ -181,10 +181,7 @@ async function labProxy(name: string, port: string, options: LabNameOption): Pro
   await runInForeground([lab.paths.proxy, getAddress(host, 'mgmt'), port]);
 }
 
-/**
- * Runs a program with our stdin, stdout and stderr. Its exit code becomes the exit code of lvsctl (128 + n if signal n
- * killed the program).
- */
+/** The program's exit code becomes that of lvsctl, or 128 + n after signal n. */
 async function runInForeground([file = '', ...args]: readonly string[]): Promise<void> {
   const child = spawn(file, args, { stdio: 'inherit' });
   const forward = (signal: NodeJS.Signals) => child.kill(signal);

@@ -113,10 +113,7 @@ export function faultCommand(): Command {
     .action(labFault);
 }
 
-/**
- * Runs `lvsctl lab fault`. The fault name and the number of arguments are validated first, so that a mistyped command
- * injects no fault.
- */
+/** The arguments are validated first, so that a mistyped command injects no fault. */
 async function labFault(what: string, words: string[], { name }: { name?: string }, command: Command): Promise<void> {
   const fault = FAULTS[what];
   if (fault === undefined)

@@ -264,10 +264,7 @@ function translateUnknownNames<Result>(find: () => Result): Result {
   }
 }
 
-/**
- * Creates the reporter that prints the progress of `lvsctl maintain`. With -v, the output of the maintenance command is
- * streamed. Otherwise only the last lines of the output are shown, and only if the command fails.
- */
+/** Without -v, only the last lines of a command's output are shown, and only if it fails. */
 function createReporter(output: Output, progress: ReturnType<typeof createProgress>): MaintenanceReporter {
   return {
     doing: isLive(output) ? progress.doing : throttleProgress(progress.doing),

@@ -7,8 +7,7 @@ import type { BatchPreview, MaintainedHost } from '../../jobs/maintain/batches.t
 import type { Leftovers } from '../../jobs/maintain/host-life-cycle.ts';
 import type { HostMaintenanceResult, MaintenanceResult } from '../../jobs/maintain/rolling-maintenance.ts';
 import { DEFAULT_MIN_HEALTHY_MS } from '../../jobs/maintain/watch/serving-time.ts';
-import type { CommandProblem } from '../../output/command-result.ts';
-import { finishCommand } from '../../output/command-result.ts';
+import { type CommandProblem, finishCommand } from '../../output/command-result.ts';
 import { compareOutcomes, type ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
 import { formatRecap } from '../../output/play-recap.ts';

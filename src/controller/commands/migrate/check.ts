@@ -145,10 +145,7 @@ function describeRefusedLosses(losses: readonly Loss[]): string[] {
   ];
 }
 
-/**
- * Compares the director's keepalived.conf with the topology. With --back, keepalived is not running yet, so the file
- * that it will read at start-up is compared.
- */
+/** With --back, keepalived does not run yet, so the file that it will read is compared. */
 function compareKeepalivedConfig(
   config: Config,
   director: string,
@@ -159,20 +156,14 @@ function compareKeepalivedConfig(
   return { vrrpProblems: [problem], services: [], losses: [], remarks: [] };
 }
 
-/**
- * Whether any other director runs lvs-agent. If none does, all directors will run keepalived after `--back`, so
- * keepalived.conf does not have to match the topology.
- */
+/** Without such a peer, all run keepalived after `--back`, and its file need not match the topology. */
 function hasPeerWithAgent(directorStates: readonly DirectorMigrationState[], director: string): boolean {
   return directorStates.some(
     (side) => side.director !== director && (side.speaks === 'agent' || side.speaks === 'both'),
   );
 }
 
-/**
- * Whether `hash` is the hash of this configuration. A migration may temporarily raise the director's VRRP priority, so
- * the hash of that variant is accepted too.
- */
+/** Also accepts the variant with the raised VRRP priority that a migration uses. */
 function matchesConfigHash(config: Config, director: string, hash: string): boolean {
   return [config, withRaisedPriority(config, director)].some(
     (candidate) => sha256Hex(serializeConfigForHash(candidate)) === hash,

@@ -87,10 +87,6 @@ async function plan(options: PlanOptions): Promise<number> {
   }
 }
 
-/**
- * Prints on stderr each host's warnings and the problems that block an apply. If a host could not be read, prints that
- * error with its hints.
- */
 export function printPlanProblems(plans: readonly HostPlan[], output: Output): void {
   for (const { host, failure, problems, warnings } of plans) {
     for (const warning of warnings) output.warn(`${host}: ${warning}`);
@@ -99,9 +95,7 @@ export function printPlanProblems(plans: readonly HostPlan[], output: Output): v
   }
 }
 
-/**
- * Maps a host's plan to an outcome for the exit code. A problem counts as a host failure, because it blocks the apply.
- */
+/** A problem counts as a failure of the host, because it blocks the apply. */
 export function getPlanOutcome({ failure, problems, changes }: HostPlan): Outcome {
   if (failure) return failure.kind;
   if (problems.length > 0) return 'failed';

@@ -8,7 +8,6 @@ import type { Style } from '../../output/style.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { readConfigFile } from '../../reach/running-config.ts';
 
-/** File changes by host name. */
 export type FileChangesByHost = ReadonlyMap<string, readonly FileChange[]>;
 
 export interface DiffOptions {
@@ -16,10 +15,7 @@ export interface DiffOptions {
   readonly verbose?: number | undefined;
 }
 
-/**
- * Returns the file changes to show for each host. If a host's agent already has a configuration, the changes to that
- * configuration are included. Returns an empty map if neither --diff nor -v was given.
- */
+/** Includes the changes to an agent's configuration. The map is empty without --diff or -v. */
 export async function collectFileChanges(
   readings: readonly HostSnapshot[],
   plans: readonly HostPlan[],

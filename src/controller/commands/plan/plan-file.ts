@@ -108,10 +108,7 @@ export function requireCurrentPlan(saved: SavedPlan, plans: readonly HostPlan[],
   );
 }
 
-/**
- * Verifies that the plan did not change between the operator's confirmation and the locking of the cluster. Compares
- * only the hosts in `now`.
- */
+/** The plan may change between the operator's confirmation and the lock. Only the hosts in `now` count. */
 export function requireUnchangedPlan(shown: readonly HostPlan[], now: readonly HostPlan[]): void {
   const before = shown.filter(({ host }) => now.some((hostPlan) => hostPlan.host === host));
   rejectChanges(describePlanDrift(toSavedHosts(before, sha256Hex), toSavedHosts(now, sha256Hex)), 'it was shown');

@@ -69,10 +69,7 @@ function packChanges(changes: readonly Change[]): Pick<Change, 'sign' | 'what'>[
   return lines;
 }
 
-/**
- * Returns the first line of a problem. The other lines are commands for the operator to paste, which are printed once,
- * after the plan.
- */
+/** The other lines are commands to paste, which are printed once, after the plan. */
 function getFirstLine(problem: string): string {
   return escapeControlChars(problem.split('\n')[0] ?? '');
 }

@@ -1,5 +1,6 @@
 /** Text and JSON output of a plan. */
 
+import { formatQuantity } from '../../../model/input-limits.ts';
 import type { ClusterPlan } from '../../judge/plan/cluster-plan.ts';
 import type { HostPlan } from '../../judge/plan/plan.ts';
 import type { Style } from '../../output/style.ts';
@@ -28,15 +29,15 @@ function formatSummary(plans: readonly HostPlan[], running: ClusterPlan['running
   const blocked = plans.filter(({ problems }) => problems.length > 0).length;
   // Directors that run different configurations can need the same change. It counts once.
   const inCluster = new Map(running.flatMap(({ changes }) => changes.map((one) => [one.sign + one.what, one])));
-  const onHosts = `${formatCounts(plans.flatMap(({ changes }) => changes))} on ${formatHostCount(changed)}`;
+  const onHosts = `${formatCounts(plans.flatMap(({ changes }) => changes))} on ${formatQuantity(changed, 'host')}`;
   const what =
     changed === 0
       ? `Nothing to change${unreadable > 0 ? ' on the other hosts' : ''}`
       : `${inCluster.size === 0 ? '' : `${formatCounts([...inCluster.values()])} in the cluster; `}${onHosts}`;
   return [
     what,
-    unreadable > 0 ? `${formatHostCount(unreadable)} could not be read` : '',
-    blocked > 0 ? `${formatHostCount(blocked)} with problems` : '',
+    unreadable > 0 ? `${formatQuantity(unreadable, 'host')} could not be read` : '',
+    blocked > 0 ? `${formatQuantity(blocked, 'host')} with problems` : '',
   ]
     .filter((part) => part !== '')
     .join('; ');
@@ -50,10 +51,6 @@ function formatCounts(changes: readonly { readonly sign: string }[]): string {
     return length === 0 ? [] : [`${length} to ${verb}`];
   });
   return counts.join(', ') || 'changes';
-}
-
-function formatHostCount(count: number): string {
-  return `${count} host${count === 1 ? '' : 's'}`;
 }
 
 export function buildPlanDocument(cluster: string, plans: readonly HostPlan[], details?: PlanDetails) {

@@ -195,10 +195,7 @@ async function executePlaybook(
   }
 }
 
-/**
- * Returns the function that asks the operator for input, for a playbook's `vars_prompt` and the `pause` module. That
- * function fails if there is no terminal.
- */
+/** The function serves `vars_prompt` and `pause`, and fails without a terminal. */
 export function createPromptHandler(output: Output): PlayOptions['promptOperator'] {
   return async (question) => {
     if (canPrompt(output)) return promptSecret(`${question}: `);

@@ -24,10 +24,7 @@ import { LazyPlayHost } from './lazy-play-host.ts';
 import { findFailedPlayHosts } from './run-history.ts';
 
 export interface PlaybookHosts {
-  /**
-   * The cluster configuration from the topology. It is null if only an inventory was given and the playbook does not
-   * need a topology.
-   */
+  /** null if only an inventory was given, and the playbook needs no topology. */
   readonly config: Config | null;
   readonly hosts: readonly PlayHost[];
   readonly groups: Groups;
@@ -37,10 +34,7 @@ export interface PlaybookHosts {
   readonly here: PlayHost | null;
   /** The hosts selected by --limit. null means all hosts. */
   readonly limit: readonly string[] | null;
-  /**
-   * The command-line options with which to load the cluster. -i may name a topology file instead of an inventory. In
-   * that case, `topology` contains that path and `inventory` is unset.
-   */
+  /** If -i names a topology file, `topology` has that path and `inventory` is unset. */
   readonly options: ClusterOptions;
 }
 
@@ -90,19 +84,13 @@ function separateTopology(options: ClusterOptions): ClusterOptions {
 const LOCALHOST = 'localhost';
 const LOCALHOST_PATTERN = /\blocalhost\b/;
 
-/**
- * Creates the host `localhost` for an inventory that does not define it. Its tasks run as the user who started lvsctl,
- * so lvsctl never prompts for a sudo password on this machine.
- */
+/** Its tasks run as the user who started lvsctl, so no sudo password is asked for. */
 function createLocalhost(): PlayHost {
   const connection = createLocalHost({ name: LOCALHOST, become: 'none' }, userInfo().username);
   return { name: LOCALHOST, vars: {}, groups: [], connection };
 }
 
-/**
- * Returns the hosts of each group, including the inventory's empty groups. The hosts of the topology come first, in its
- * order. Without a topology, the order is the same as in Ansible.
- */
+/** Includes empty groups. The hosts of the topology come first; without one, the order is Ansible's. */
 function indexGroups(hosts: readonly PlayHost[], config: Config | null, inventory: Inventory | null): Groups {
   if (config === null && inventory !== null) return inventory.groups;
   const empty = [...(inventory?.groups.keys() ?? [])].map((name): [string, string[]] => [name, []]);

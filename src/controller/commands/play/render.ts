@@ -20,10 +20,7 @@ export interface PlayReporter {
   end(): void;
 }
 
-/**
- * The first line of the JSON stream, which states the format version. As long as the version stays the same, no field
- * is removed or changes its meaning.
- */
+/** The first line of the JSON stream. Within a version, no field is removed or changes its meaning. */
 export const STREAM_VERSION = { type: 'version', stream: 'lvsctl play', version: 1 };
 
 export function createPlayReporter(output: Output, diff: boolean, now: () => Date = () => new Date()): PlayReporter {
@@ -85,10 +82,7 @@ function trackCurrentTask(currentTasks: Map<string, string>, event: PlayEvent): 
     currentTasks.delete(event.host);
 }
 
-/**
- * Writes each host's result to the log that `lvsctl top` displays. If the playbook was interrupted, only failures are
- * written, and `lvsctl top` shows the other hosts as aborted.
- */
+/** After an interrupt only failures are written, and `lvsctl top` shows the other hosts as aborted. */
 export function logHostResults({ hosts, ended }: PlaybookOutcome): void {
   const early = ended === 'done' ? '' : '; the playbook ended early';
   for (const { host, outcome, failure, counts } of hosts) {
@@ -164,10 +158,7 @@ function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value, null, 2);
 }
 
-/**
- * Formats a minimal diff. It shows the old and the new text, without the lines at the start and end that are the same
- * in both.
- */
+/** Leaves out the lines at the start and at the end that both texts have. */
 function formatDifference({ before, after, name = '' }: FileDiff, style: Style): string[] {
   const [old, now] = [before, after].map((text) => text.replace(/\n$/, '').split('\n')) as [string[], string[]];
   let start = 0;

@@ -10,18 +10,12 @@ import type { PlaybookOutcome } from '../../playbook/run/run-playbook.ts';
 import { findLastFailedHosts, openRunHistory } from '../../steps/run/run-history.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 
-/**
- * Returns the key under which the playbook's runs are stored in the run history. Other runs use the cluster name as the
- * key.
- */
+/** In the run history, other runs have the cluster's name as their key. */
 function getHistoryKey({ file }: Playbook): string {
   return `playbook ${resolve(file)}`;
 }
 
-/**
- * Returns the hosts that failed in the last run of the playbook. Returns null if the run history on this machine has no
- * run of the playbook.
- */
+/** null if the run history on this machine has no run of the playbook. */
 export function findFailedPlayHosts(playbook: Playbook): Promise<string[] | null> {
   return findLastFailedHosts(getHistoryKey(playbook));
 }

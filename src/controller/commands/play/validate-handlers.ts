@@ -63,10 +63,7 @@ function findDuplicates(handlers: readonly Task[]): HandlerProblem[] {
   );
 }
 
-/**
- * Lists the tasks of a playbook item that are known before the run. Skips includes with a templated file name, because
- * the file is known only at run time.
- */
+/** Skips an include with a templated name, because its file is known only at run time. */
 function listStaticTasks(item: PlayItem): Task[] {
   if (item.kind === 'task') return [item];
   if (item.kind === 'block') return [...item.block, ...item.rescue, ...item.always].flatMap(listStaticTasks);

@@ -19,10 +19,7 @@ export function matchPlayHosts(play: Play, { limit, ...known }: PlaybookHosts, v
   return 'hosts' in found ? found.hosts.filter((name) => limit === null || limit.includes(name)) : [];
 }
 
-/**
- * Checks the hosts and handlers of a playbook. Throws if a host or group name is unknown, if a handler is unknown or
- * unsupported, or if no play matches any host.
- */
+/** Throws for an unknown host, group or handler, an unsupported handler, or if no play matches a host. */
 export function checkHosts(playbook: Playbook, playHosts: PlaybookHosts, vars: Variables, output: Output): void {
   const groups = getPatternGroups(playHosts);
   const problems = playbook.plays.flatMap((play) => {
@@ -59,10 +56,7 @@ function findPatternProblems(play: Play, vars: Variables, groups: Groups) {
   }
 }
 
-/**
- * Returns a problem for each `delegate_to` that names an unknown host. Templated names are not checked, because they
- * are known only at run time.
- */
+/** A templated name is not checked, because it is known only at run time. */
 function findDelegateProblems({ sections, handlers }: Play, known: ReadonlySet<string>) {
   const tasks = [...sections.flat(), ...handlers].flatMap(listTasks);
   return tasks.flatMap(({ settings: { delegateTo }, place }) => {

@@ -4,8 +4,7 @@ import { addAbortListener } from 'node:events';
 import { Command } from 'commander';
 import type { Config } from '../../../model/config/config.ts';
 import type { VerificationReport } from '../../../model/finding.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
 import { formatUtcTime } from '../../../model/status/drain.ts';
 import { collectRates } from '../../../model/status/traffic-rates.ts';
 import { verifyState } from '../../judge/verify/state-verification.ts';
@@ -110,10 +109,7 @@ function buildStatus(config: Config, all: readonly DirectorView[], { service, ra
   };
 }
 
-/**
- * Returns the outcomes that determine the exit code of `lvsctl status`. The command fails only if no director responds.
- * A single failed director is not an error, because the purpose of the command is to show such failures.
- */
+/** `status` fails only if no director responds, because its purpose is to show such failures. */
 function getStatusOutcomes(pool: DirectorPool, views: readonly DirectorView[]): Outcome[] {
   if (views.some((view) => isRead(view) || view.foreign !== undefined)) return ['done'];
   return pool.listFailures(views).map(({ kind }) => kind);

@@ -5,8 +5,7 @@ import { groupServiceLines } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { buildAnnouncementRows, buildSessionRows } from '../../../model/status/announcements.ts';
 import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { isRead, isUnread, listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead, isUnread, listReadStates } from '../../../model/status/director-view.ts';
 import { buildDrainRows } from '../../../model/status/drain.ts';
 import { buildExternalVipRows } from '../../../model/status/external-vips.ts';
 import { buildFailingCheckRows } from '../../../model/status/failing-checks.ts';
@@ -124,10 +123,7 @@ function formatBlocks(views: readonly DirectorView[]): string[] {
   return [`${formatTable(rows)}${hidden > 0 ? `\nand ${hidden} older; see lvsctl block --list` : ''}`];
 }
 
-/**
- * Collapses whitespace and escapes control characters. This is needed because the error of a health check can quote a
- * realserver's response.
- */
+/** The error of a health check can quote a realserver's response. */
 function sanitize(text: string): string {
   return escapeControlChars(text.replaceAll(/\s+/g, ' '));
 }

@@ -1,7 +1,7 @@
 /** Polls the directors' connection tables, but only while the connections view is open. */
 
 import { type ConnectionReport, connectionReport } from '../../../model/status/connection-report.ts';
-import { createAgentClient, createDialer } from '../../reach/agent-client/client.ts';
+import { AgentClient } from '../../reach/agent-client/client.ts';
 import type { LiveDirector } from '../../reach/director-state-stream.ts';
 import type { Store } from '../../tui/state/store.ts';
 
@@ -33,7 +33,7 @@ export function startConnectionPoller(store: Store, directors: readonly LiveDire
 
 async function fetchConnectionReport({ name, connection }: LiveDirector): Promise<ConnectionReport> {
   if (connection === null) throw new Error('unreachable');
-  const { status, json } = await createAgentClient(name, createDialer(connection)).request('GET', '/v1/connections');
+  const { status, json } = await new AgentClient(name, connection).request('GET', '/v1/connections');
   if (status === 404) throw new Error('the agent is too old to report connections; run lvsctl apply to upgrade it');
   return connectionReport.parse(json);
 }

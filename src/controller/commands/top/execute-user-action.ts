@@ -9,7 +9,6 @@ import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { getTopologyPath } from '../../load/load-topology.ts';
 import type { ClusterOperation } from '../../tui/state/confirmation-dialogs.ts';
 
-/** Returns the lvsctl command-line arguments for an action. */
 export function buildCommandArgs(operation: ClusterOperation): string[] {
   const toOption = (name: string, value: string | null): string[] => (value === null ? [] : [name, value]);
   switch (operation.kind) {

@@ -1,7 +1,6 @@
 /** Prints the result of `lvsctl withdraw` and `lvsctl announce`. */
 import type { VerificationReport } from '../../../model/finding.ts';
-import type { CommandProblem } from '../../output/command-result.ts';
-import { finishCommand } from '../../output/command-result.ts';
+import { type CommandProblem, finishCommand } from '../../output/command-result.ts';
 import type { Output } from '../../output/output.ts';
 import { listVerificationProblems, printVerification } from '../context/verification.ts';
 

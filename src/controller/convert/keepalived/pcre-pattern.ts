@@ -73,7 +73,6 @@ export function convertToPcre(source: string): ConvertedPattern {
   return { pattern, untranslatable };
 }
 
-/** Whether a JavaScript pattern tests for the end of the body. */
 export function hasEndAnchor(source: string): boolean {
   return !hasMultilineGroup(source) && (source.match(JAVASCRIPT_TOKEN)?.includes('$') ?? false);
 }

@@ -36,7 +36,6 @@ export interface MarkedRoutes {
 export interface RouterRouting {
   readonly cluster: string;
   readonly routerId: string;
-  /** The AS number of the directors. */
   readonly asn: number;
   readonly families: readonly Family[];
   readonly vips: readonly Address[];

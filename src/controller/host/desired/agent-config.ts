@@ -8,10 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { memoize } from '../../../model/memoize.ts';
 
-/**
- * Serializes the agent's configuration without its generation number and hash. Keys are sorted, so equal configurations
- * give equal text.
- */
+/** Leaves out the generation and the hash. Keys are sorted, so equal configurations give equal text. */
 export function serializeAgentConfig(config: Config, self: string): string {
   return wrapConfig(serializeConfigForHash(config), self);
 }
@@ -57,18 +54,12 @@ export function renderConfigChanges({ base, hash, text }: ConfigChanges, self: s
   return `{"base":${JSON.stringify(base)},${file.slice(1)}`;
 }
 
-/**
- * Adds generation and hash to the serialized configuration. The result is the file content and the body of PUT
- * /v1/config.
- */
+/** The result is the content of the file, and the body of PUT /v1/config. */
 export function renderAgentConfigFile(text: string, hash: string, generation: number): string {
   return `${text.slice(0, -1)},"generation":${generation},"hash":${JSON.stringify(hash)}}\n`;
 }
 
-/**
- * Clears the settings that only the controller uses, so that changing an SSH port, for example, does not reconfigure
- * agents.
- */
+/** A change of a setting that only the controller uses, such as an SSH port, must not reconfigure agents. */
 function stripControllerSettings(config: Config): Config {
   return {
     ...config,

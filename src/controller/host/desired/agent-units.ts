@@ -36,10 +36,7 @@ export const AGENT_PATHS = {
   vrrpSocket: '/run/lvs-agent/vrrp.sock',
   /** The file in which the agent lists the sysctls that it has changed temporarily. */
   temporarySysctls: '/run/lvs-agent/sysctls.json',
-  /**
-   * A marker file that distinguishes a stop from a restart. If it exists when the VRRP process receives SIGTERM, the
-   * process hands its VIPs over to another director before it exits.
-   */
+  /** If this file exists at SIGTERM, it is a stop and no restart, so the VRRP process hands its VIPs over. */
   handover: '/run/lvs-agent/handover',
   /** A marker file that a new VRRP process deletes when it is active. */
   reloading: '/run/lvs-agent/vrrp.sock.reloading',
@@ -83,10 +80,7 @@ function buildStopScript(unit: string, extraCommands = ''): string {
   return `systemctl list-jobs --no-legend | grep -Eq "${job}" || { : >${AGENT_PATHS.handover}${extraCommands}; }`;
 }
 
-/**
- * Returns a systemd command line that runs the script outside the unit's sandbox (prefix `+`). Setting up the sandbox
- * would take longer than all other work needed to stop the unit.
- */
+/** `+` skips the sandbox, whose setup would take longer than all other work of stopping the unit. */
 function toUnsandboxedCommand(script: string): string {
   return `+/bin/sh -c '${script}'`;
 }

@@ -21,7 +21,6 @@ import { renderRealserverUnit } from './realserver-unit.ts';
 import { needsRouteWatcher, renderRouteWatcherUnit } from './route-watcher.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
-/** The properties of a host on which its files depend. */
 export interface HostTraits {
   /** A running network manager may remove the addresses, routes and rules that lvsctl adds, unless told to keep them. */
   readonly networkd: boolean;
@@ -99,18 +98,13 @@ function buildFirewallFiles(acceptRules: readonly FirewallAcceptRule[], digest: 
   return acceptRules.every(isFirewalldRule) ? [script] : [script, unit];
 }
 
-/**
- * The configuration that tells systemd-networkd to keep rules and routes that it did not create. By default, networkd
- * deletes them whenever it restarts (networkd.conf(5)).
- */
+/** By default, systemd-networkd deletes foreign rules and routes when it restarts (networkd.conf(5)). */
 const NETWORKD_CONFIG = `[Network]
 ManageForeignRoutingPolicyRules=no
 ManageForeignRoutes=no
 `;
 
-/**
- * Returns the interfaces that NetworkManager must ignore: the tunnel devices and the agent's own interfaces.
- */
+/** NetworkManager must ignore the tunnel devices and the agent's own interfaces. */
 function listManagedInterfaces({ placed, director }: DesiredHost): string[] {
   const tunnels = [...(placed.tunnel6 ? [IPV6_DEVICE] : []), ...(placed.gre ? [GRE_DEVICE] : [])];
   const dummies = director?.bgp ? [LEASE_INTERFACE, LAST_RESORT_INTERFACE] : [];
@@ -165,10 +159,7 @@ done
 `;
 }
 
-/**
- * Maps each sysctl key to the value that it had before lvsctl changed it. The value is null if the key did not exist,
- * because its module was not loaded.
- */
+/** The value before lvsctl changed it, or null if the key's module was not loaded. */
 export type OriginalSysctls = Readonly<Record<string, string | null>>;
 
 /**

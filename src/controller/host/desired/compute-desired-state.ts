@@ -11,10 +11,7 @@ import { type ClusterIdentity, type DesiredHost, EMPTY_REALSERVER_NETWORK } from
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
 
-/**
- * Returns the desired state of every host that lvsctl logs in to: first the directors, then the managed realservers,
- * each in topology order.
- */
+/** The directors come first, then the managed realservers, each in topology order. */
 export function buildDesiredHosts(config: Config, only?: readonly string[]): DesiredHost[] {
   const managed = config.realservers.filter(({ unmanaged }) => !unmanaged);
   const names = new Set([...config.directors, ...managed].map(({ name }) => name));

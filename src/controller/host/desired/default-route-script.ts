@@ -48,10 +48,7 @@ confirm() {
 `;
 }
 
-/**
- * Returns the lines of the boot script that route all off-link traffic through `via`. They add the routes only if
- * lvsctl has confirmed earlier that this gateway works.
- */
+/** The boot script routes off-link traffic through `via` only if lvsctl has confirmed that it works. */
 export function renderHostRouteStart(via: Address, confirmedFile: string): string[] {
   return [`[ "$(cat ${confirmedFile} 2>/dev/null)" != ${via} ] || abroad ${via} || return 1`];
 }

@@ -22,30 +22,18 @@ export interface DesiredHost {
   readonly shares?: readonly ClusterShare[];
   /** Kernel modules, in load order. */
   readonly modules: readonly DesiredModule[];
-  /**
-   * Sysctl values by key, such as `net.ipv4.ip_forward`. A dot inside an interface name is written as a slash
-   * (sysctl(8)). Words in a value are separated by single spaces.
-   */
+  /** A dot inside an interface name is written as a slash (sysctl(8)). Single spaces separate a value's words. */
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
-  /**
-   * The VIPs whose traffic the directors send to this realserver. For each of them, the realserver needs either the VIP
-   * itself (DR, TUN) or a route for replies (NAT).
-   */
+  /** For each of these VIPs, the realserver needs the VIP itself (DR, TUN) or a route for replies (NAT). */
   readonly serves: readonly ServedListener[];
   /** Traffic that the host's firewall must accept. */
   readonly inbound: readonly InboundTraffic[];
   /** Whether lvsctl adds firewall rules for blocked `inbound` traffic (`firewall: manage`). */
   readonly opens: boolean;
-  /**
-   * Firewall rules from an earlier apply that must not be removed yet. An apply first only adds settings, and removes
-   * the obsolete ones at the end (see realserver-update-phases.ts).
-   */
+  /** Earlier firewall rules, which an apply removes only at its end (realserver-update-phases.ts). */
   readonly stillOpen: readonly FirewallAcceptRule[];
-  /**
-   * The realserver addresses that must be on-link for this director, because DR forwards by MAC address. Used only on
-   * directors.
-   */
+  /** The realserver addresses that must be on-link for a director, because DR forwards by MAC address. */
   readonly onLink: readonly Address[];
 }
 
@@ -74,17 +62,11 @@ export interface ServedListener {
 
 export interface DesiredModule {
   readonly name: string;
-  /**
-   * Whether the host must have this module. An optional module is loaded only if the kernel has it; otherwise an
-   * alternative is used.
-   */
+  /** An optional module is loaded only if the kernel has it. Otherwise an alternative is used. */
   readonly required: boolean;
 }
 
-/**
- * The VIPs, tunnels and routes that lvsctl configures on a realserver. lvsctl also lists them in a file on the host, so
- * that a later run can remove them.
- */
+/** What lvsctl configures on a realserver. A file on the host lists it, so that a later run can remove it. */
 export interface RealserverNetwork extends Tunnels {
   readonly vips: readonly RealserverVip[];
   readonly returnRoute: ReturnRoute | null;
@@ -101,37 +83,22 @@ export interface Tunnels {
   readonly gre: GreDevice | null;
 }
 
-/**
- * The GRE device of a realserver. There is only one, because the kernel rejects a second keyless device that differs
- * only in its checksum setting.
- */
+/** There is only one, because the kernel rejects a second keyless device that differs only in its checksum. */
 export interface GreDevice {
-  /**
-   * The local address of the tunnel, which is the realserver's own address (RIP). The wildcard address cannot be used,
-   * because gre0 already has it.
-   */
+  /** The RIP. The wildcard address cannot be used, because gre0 has it. */
   readonly local: Address;
-  /**
-   * Whether the device expects GRE checksums. If true, packets without a checksum are dropped. If false, packets with a
-   * checksum are dropped.
-   */
+  /** The device drops the packets that do not match this setting. */
   readonly checksum: boolean;
 }
 
 export interface RealserverVip {
   readonly device: 'lo' | 'tunl0' | 'lvs-gre';
   readonly address: Address;
-  /**
-   * The prefix length of the VIP. It is always a host prefix, because a shorter prefix on lo would make the whole
-   * network local.
-   */
+  /** Always a host prefix, because a shorter one on lo would make the whole network local. */
   readonly prefixLength: 32 | 128;
 }
 
-/**
- * The route for NAT replies. Packets from `ports` of the address `rip` use a separate routing table whose default
- * gateway is `via`. Packets to the addresses in `direct` do not use this table.
- */
+/** NAT replies from `ports` of `rip` use a table with the default gateway `via`, except those to `direct`. */
 export interface ReturnRoute {
   readonly rip: Address;
   readonly via: Address;
@@ -158,23 +125,16 @@ export interface DesiredInstance {
   readonly groupMembers?: readonly string[];
   /** The configured priority, before any tracking adjustments. */
   readonly priority: number;
-  /**
-   * The virtual router ID. Together with the address family and the interface, it identifies the virtual router (RFC
-   * 9568 section 5.2.3).
-   */
+  /** With the address family and the interface, it identifies the virtual router (RFC 9568 section 5.2.3). */
   readonly vrid: number;
   readonly version: 2 | 3;
   readonly family: Family;
   readonly interface: string;
   /** Source address of advertisements. null means the IPv6 link-local address of `interface`. */
   readonly source: Address | null;
-  /** The advertised VIPs. */
   readonly vips: readonly Address[];
   readonly speech: VrrpParameters;
-  /**
-   * How far the directors' clocks may differ, in ms. HMAC-signed advertisements carry a timestamp, and are rejected if
-   * it is off by more than this. null if advertisements are not signed.
-   */
+  /** How far the clocks may differ before signed advertisements are rejected. null without HMAC. */
   readonly hmacWindowMs: number | null;
 }
 
@@ -210,13 +170,9 @@ export interface DesiredDirector {
   readonly reservedMarks: { readonly first: number; readonly last: number };
   /** Instances that this director takes part in. */
   readonly instances: readonly DesiredInstance[];
-  /**
-   * The virtual MAC interfaces that the agent creates. `virtualSysctls` contains their sysctls, which
-   * `DesiredHost.sysctls` can override.
-   */
+  /** The virtual MAC interfaces of the agent. `DesiredHost.sysctls` can override their `virtualSysctls`. */
   readonly virtualInterfaces: readonly string[];
   readonly virtualSysctls: Readonly<Record<string, string>>;
-  /** The VIPs that may be assigned to this director, each with its interface. */
   readonly vips: readonly { readonly address: Address; readonly interface: string }[];
   /** The tracked scripts, script checks and notify commands that the director runs. */
   readonly commands: readonly DirectorCommand[];

@@ -12,7 +12,6 @@ import { findKeepalivedCall } from '../../../model/keepalived-calls.ts';
 
 /** A tracked script, a script check, or the commands of one `notify` section. */
 export interface DirectorCommand extends Omit<RunAs, 'env'> {
-  /** The words that name the command in a message. */
   readonly name: string;
   readonly files: readonly ExecutedFile[];
   /** The parts of the command lines that stop or start keepalived. */

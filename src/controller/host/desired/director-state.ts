@@ -195,7 +195,6 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
   };
 }
 
-/** Returns the address families in which the director forwards packets from realservers. */
 function listForwardedFamilies(config: Config): Family[] {
   return [
     ...new Set([...config.services.filter(needsForwarding).map(getServiceFamily), ...listMasqueradedFamilies(config)]),

@@ -15,10 +15,7 @@ import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile, RECORD
 
 export const FIREWALLD_PROGRAM = 'firewall-cmd';
 
-/**
- * Whether a rule is added through firewalld, which stores and restores the rule itself. The firewall script does not
- * load such a rule, and only records that lvsctl has added it.
- */
+/** firewalld stores and restores such a rule itself, so the firewall script only records it. */
 export function isFirewalldRule({ program }: FirewallAcceptRule): boolean {
   return program === FIREWALLD_PROGRAM;
 }

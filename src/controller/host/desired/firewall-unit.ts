@@ -6,10 +6,7 @@ import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
-/**
- * The systemd units with which Linux distributions load a host's firewall rules. Loading those rules removes the rules
- * that lvsctl added.
- */
+/** These units load a host's firewall rules, which removes those of lvsctl. */
 const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 

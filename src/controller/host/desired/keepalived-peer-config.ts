@@ -8,10 +8,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 
-/**
- * Returns the configuration for the agents, in which the directors that run keepalived are unmanaged VRRP routers.
- * Returns `config` unchanged if no director, or every director, runs keepalived.
- */
+/** Makes the directors that run keepalived unmanaged routers, unless none or all of them do. */
 export function buildMixedConfig(config: Config, keepalived: readonly string[]): Config {
   const isAll = config.directors.every(({ name }) => keepalived.includes(name));
   if (keepalived.length === 0 || isAll) return config;
@@ -28,10 +25,7 @@ function markKeepalivedAsForeign(instance: InstanceConfig, keepalived: readonly 
   };
 }
 
-/**
- * Lists every configuration that an agent may have received during a migration. There is one for each possible set of
- * directors that still run keepalived.
- */
+/** There is one for each set of directors that may still run keepalived during a migration. */
 export function listMixedConfigs(config: Config, director: string): Config[] {
   const others = config.directors.map(({ name }) => name).filter((name) => name !== director);
   const sets = Array.from({ length: Math.min(2 ** others.length, MAX_MIXED_CONFIGS) }, (_, set) =>

@@ -1,7 +1,9 @@
 /** Describes the limits of source NAT, masquerading, external marks and host-wide settings, which every plan shows. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { divideDirectServices } from '../../../model/config/connection-tracking.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
 
 const ONLY_NEW = 'After a failover only new connections work, because IPVS does not sync the NAT state.';
 
@@ -37,7 +39,18 @@ export function listLayoutNotes(config: Config): string[] {
         `connections to a failed realserver of service ${names} (\`on_fail: remove\`) may be reset even if it recovers, because other services turn on net.ipv4.vs.expire_nodest_conn for the whole director when one of their realservers fails or is drained.`,
     ],
   ];
-  return notes.flatMap(([subjects, describe]) => (subjects.length === 0 ? [] : [describe(formatNames(subjects))]));
+  return notes.flatMap(([subjects, describe]) =>
+    subjects.length === 0
+      ? []
+      : [
+          describe(
+            listFirst(
+              subjects.map(({ name }) => name),
+              5,
+            ),
+          ),
+        ],
+  );
 }
 
 function mayUseTcp({ listen }: ServiceConfig): boolean {
@@ -57,9 +70,4 @@ function expiresConnections(service: ServiceConfig): boolean {
 
 function needsForeignVips({ mode, listen }: ServiceConfig): boolean {
   return mode !== 'nat' && listen.length === 0;
-}
-
-function formatNames(subjects: readonly { readonly name: string }[]): string {
-  const shown = subjects.slice(0, 5).map(({ name }) => name);
-  return `${shown.join(', ')}${subjects.length > shown.length ? ` and ${subjects.length - shown.length} more` : ''}`;
 }

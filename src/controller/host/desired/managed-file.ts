@@ -12,10 +12,7 @@ export interface ManagedFile {
   readonly content: string;
 }
 
-/**
- * A function that returns the SHA-256 of the UTF-8 text, in hex. The caller supplies the function, because the code in
- * this folder does no I/O and imports no Node modules.
- */
+/** The SHA-256 of the UTF-8 text, in hex. The caller supplies it, because this folder imports no Node module. */
 export type Digest = (text: string) => string;
 
 /** Every path that lvsctl may manage on any host. A path removed from this list is no longer cleaned up on hosts. */
@@ -23,19 +20,13 @@ export const MANAGED_PATHS = {
   sysctl: MANAGED_SYSCTL_FILE,
   modules: '/etc/modules-load.d/lvsctl.conf',
   moduleOptions: '/etc/modprobe.d/lvsctl.conf',
-  /**
-   * The firewall unit. It is listed before its script so that the unit is removed first, because stopping the unit runs
-   * the script.
-   */
+  /** The unit is removed before its script, because stopping it runs the script. */
   firewallUnit: '/etc/systemd/system/lvs-firewall.service',
   firewallScript: '/usr/local/lib/lvsctl/firewall',
   directorScript: '/usr/local/lib/lvsctl/director',
   routeWatcherUnit: '/etc/systemd/system/lvs-routes.service',
   realserverScript: '/usr/local/lib/lvsctl/realserver',
-  /**
-   * The file that stores a realserver's default gateway after lvsctl has confirmed that the gateway works. The host
-   * writes this file itself, so it has no lvsctl header.
-   */
+  /** The confirmed default gateway of a realserver. The host writes this file itself, so it has no header. */
   hostRoute: '/usr/local/lib/lvsctl/default-route',
   realserverUnit: '/etc/systemd/system/lvs-realserver.service',
   agentUnit: '/etc/systemd/system/lvs-agent.service',
@@ -47,26 +38,17 @@ export const MANAGED_PATHS = {
   networkManager: '/etc/NetworkManager/conf.d/lvsctl.conf',
   /** The list of hosts that left the topology and still need a clean-up. It has no lvsctl header. */
   removedHosts: '/var/lib/lvs-agent/removed-hosts',
-  /**
-   * The record of what each cluster needs on the host. It is listed last so that it is removed last, because without it
-   * the other files would seem to come from release 0.1.0.
-   */
+  /** It is removed last, because without it the other files would seem to come from release 0.1.0. */
   shares: '/usr/local/lib/lvsctl/clusters',
 } as const;
 
 /** The start of the header line that identifies a managed file. */
 export const HEADER_MARK = '# Managed by lvsctl';
 
-/**
- * The prefix of record lines: comment lines in a managed file that state what lvsctl configured and which values it
- * replaced. Later runs read these lines.
- */
+/** Starts the comment lines in which lvsctl records, for later runs, what it has configured and replaced. */
 export const RECORD_MARK = '#:';
 
-/**
- * Adds the header to a file body. The header contains the hash of the body, so that lvsctl can distinguish a manually
- * edited file from a file written for an earlier topology. A `#!` line stays first.
- */
+/** The hash in the header tells a manual edit from a file of an earlier topology. A `#!` line stays first. */
 export function createManagedFile(path: string, mode: number, body: string, digest: Digest): ManagedFile {
   const header = `${HEADER_MARK}: changes made here are overwritten. sha256 ${digest(body)}`;
   const [first = '', ...rest] = body.split('\n');

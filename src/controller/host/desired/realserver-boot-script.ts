@@ -76,20 +76,14 @@ esac
 `;
 }
 
-/**
- * The shell function that adds the policy rule for replies from one source port. It fails where rules cannot match
- * ports: with busybox, and with Linux or iproute2 before 4.17.
- */
+/** This fails where rules cannot match ports: with busybox, and with Linux or iproute2 before 4.17. */
 const PORT_RULE_FUNCTION = `replies() { # FAMILY RIP ipproto NUMBER sport PORT: adds the policy rule for one port, unless it exists
   ip "$1" rule add from "$2" "$3" "$4" "$5" "$6" lookup ${RETURN_TABLE} priority ${RETURN_TABLE} 2>/dev/null ||
     case "$(ip "$1" rule)" in *"from $2 ipproto "*" sport $6 lookup "*) ;; *) return 1 ;; esac
 }
 `;
 
-/**
- * The shell functions that set up tunnels. They are included in the boot script only if the realserver has an IPv4
- * tunnel.
- */
+/** The boot script has these only if the realserver has an IPv4 tunnel. */
 const TUNNEL_FUNCTIONS = `gue() { # PORT
   case "$(ip fou show 2>/dev/null)" in *"port $1 gue"*) ;; *) ip fou add port "$1" gue ;; esac
 }
@@ -157,10 +151,7 @@ function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[
   ];
 }
 
-/**
- * Returns the boot script lines that add the policy rules and the route for NAT replies. The script retries adding the
- * route for a minute, because the RIP's interface may come up after the script starts.
- */
+/** The script retries the route for a minute, because the RIP's interface may come up later. */
 function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): string[] {
   const family = getFamilyOption(rip);
   const allPorts = `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`;

@@ -21,10 +21,7 @@ import {
   listTunnelModules,
 } from './tunnels.ts';
 
-/**
- * The sysctls that suppress ARP for the VIP. Tests have shown that without them, a realserver answers ARP for the VIP
- * and takes traffic away from the director.
- */
+/** Without these, a realserver answers ARP for the VIP and takes traffic away from the director. */
 const ARP_SUPPRESSION: Readonly<Record<string, string>> = {
   'net.ipv4.conf.all.arp_ignore': '1',
   'net.ipv4.conf.all.arp_announce': '2',

@@ -22,7 +22,6 @@ interface ReplyRule {
   readonly iptables: string;
 }
 
-/** Lists the labels of all firewall rules that the route needs. */
 export function listReplyLabels(route: ReturnRoute): string[] {
   return [...HOOKS, ...listReplyRules(route).map(({ label }) => label)];
 }

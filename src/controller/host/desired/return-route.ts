@@ -6,10 +6,7 @@ import { FTP_PORT, listFtpPorts } from '../../../model/config/ftp-helper.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { ReturnRoute } from './desired-host.ts';
 
-/**
- * The maximum number of other realservers that get a policy rule to bypass the gateway. The kernel tests policy rules
- * one after another, so in a larger pool no realserver gets such a rule.
- */
+/** The kernel tests policy rules one by one, so in a larger pool no realserver bypasses the gateway. */
 const MAX_DIRECT_REALSERVERS = 32;
 
 /** @param services - the services that use the realserver */

@@ -9,18 +9,12 @@ import { GRE_DEVICE } from './tunnels.ts';
 
 export const ROUTE_WATCHER_UNIT = 'lvs-routes.service';
 
-/**
- * Whether the realserver has a tunnel or a NAT return route to restore. Direct routing needs no watcher, because its
- * VIPs are on lo, which does not depend on any other interface.
- */
+/** Direct routing needs no watcher, because its VIPs are on lo, which depends on no other interface. */
 export function needsRouteWatcher({ tunnel, tunnel6, gre, returnRoute }: RealserverNetwork): boolean {
   return tunnel || tunnel6 || Boolean(gre) || returnRoute !== null;
 }
 
-/**
- * Whether the watcher restores a sysctl. It restores only those that VIPs and tunnel devices need. On a director that is
- * also a realserver, the agent changes some of the others during a failover.
- */
+/** Only those for VIPs and tunnels, because on a director the agent changes others during a failover. */
 export function isWatchedSysctl(key: string): boolean {
   return /\.arp_(?:ignore|announce)$/.test(key) || key.includes('.tunl0.') || key.includes(`.${GRE_DEVICE}.`);
 }
@@ -44,10 +38,7 @@ export const WATCH_FUNCTION = `watch() { # runs \`start\` again whenever an inte
 }
 `;
 
-/**
- * Returns the systemd unit of the route watcher. The unit is not restarted after exit code 64, which means that the
- * script has no `watch` command. That is the case after an apply by release 0.1.0.
- */
+/** Exit code 64 gets no restart: after an apply by release 0.1.0, the script has no `watch` command. */
 export function renderRouteWatcherUnit(): string {
   return `[Unit]
 Description=LVS realserver: restore routes after network changes

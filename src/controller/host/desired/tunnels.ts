@@ -37,10 +37,7 @@ function isIpv6Service(service: ServiceConfig): boolean {
   return getServiceFamily(service) === 6;
 }
 
-/**
- * Returns the device to which a realserver adds the VIP of a TUN service (see listRealserverVips). An IPv6 VIP is added
- * to lo, because IPv6 has no reverse-path filter.
- */
+/** An IPv6 VIP is on lo, because IPv6 has no reverse-path filter (see listRealserverVips). */
 export function getTunnelVipDevice(service: ServiceConfig): RealserverVip['device'] {
   if (isIpv6Service(service)) return 'lo';
   return TUNNEL_DEVICES[service.tunnel.type];
@@ -71,17 +68,12 @@ export function buildGreArguments({ local, checksum }: GreDevice): string[] {
   return ['link', 'add', GRE_DEVICE, 'type', 'gre', 'local', local, ...(checksum ? ['icsum'] : [])];
 }
 
-/**
- * Returns the largest IPv4 encapsulation overhead in bytes, including the 20-byte outer header, or 0 without tunnels.
- */
+/** The largest IPv4 overhead in bytes, with the 20-byte outer header, or 0 without tunnels. */
 export function getTunnelOverhead({ tunnel, guePorts, gre }: Tunnels): number {
   return Math.max(guePorts.length > 0 ? 32 : 0, tunnel ? 20 : 0, gre === null ? 0 : gre.checksum ? 28 : 24);
 }
 
-/**
- * Returns the largest TCP segment (RFC 9293 section 3.7.1) that fits through the tunnel at this MTU, or null without a
- * tunnel.
- */
+/** The largest TCP segment (RFC 9293 section 3.7.1) that fits at this MTU, or null without a tunnel. */
 export function getTunnelMss(mtu: number, overhead: number): number | null {
   return overhead === 0 ? null : mtu - overhead - 40;
 }

@@ -31,19 +31,13 @@ export interface AgentFacts {
   readonly releases: readonly string[];
   /** Maps the hash of each installed Node.js binary to the name of an agent release that contains this binary. */
   readonly nodes: Readonly<Record<string, string>>;
-  /**
-   * Maps each installed release to the hash of the files that its VRRP process uses. Releases of lvsctl 0.1.0 and
-   * earlier have no entry.
-   */
+  /** The hash of the VRRP process's files, by installed release. Release 0.1.0 has no entry. */
   readonly vrrpParts: Readonly<Record<string, string>>;
   /** Paths left by interrupted uploads. */
   readonly leftovers: readonly string[];
   /** Whether the `lvs-agent` command is installed. */
   readonly command: boolean;
-  /**
-   * The fingerprint of the key that authenticates messages between directors (the peer sync key), or null if the
-   * director has no key.
-   */
+  /** The fingerprint of the peer sync key, or null if the director has none. */
   readonly exchangeKey: string | null;
   /** Absent unless the key comes from `lvsctl replace-key`. */
   readonly keyReplacements?: number;
@@ -63,10 +57,7 @@ export interface AgentQuery {
 /** The size of configuration for which an agent gets one more second. A small cluster has less. */
 const BYTES_PER_SECOND = 16_384;
 
-/**
- * The request for the agent's state. It uses HTTP/1.0, so that the response is never chunked and ends when the stream
- * closes. An agent before 0.13.0 ignores `form`.
- */
+/** With HTTP/1.0, the response is never chunked and ends with the stream. Agents before 0.13.0 ignore `form`. */
 const STATE_REQUEST = 'GET /v1/state?form=compact HTTP/1.0\r\nHost: agent\r\n\r\n';
 
 /**

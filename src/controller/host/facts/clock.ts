@@ -10,10 +10,7 @@ import type { Fact } from './host-fact-interface.ts';
  */
 export type ClockFact = number | null;
 
-/**
- * The maximum error of the time that is read from a host. It is about one second, because the kernel reports the boot
- * time in whole seconds.
- */
+/** The largest error of a host's time. The kernel reports the boot time in whole seconds. */
 export const CLOCK_RESOLUTION_MS = 1_010;
 
 export const clockFact: Fact<{ readonly root?: string } | null, ClockFact> = {

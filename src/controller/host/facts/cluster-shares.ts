@@ -54,10 +54,7 @@ function parseModuleRecord(record: string): RecordedShare['modules'] {
   return name === undefined ? [] : [{ name, required: optional === undefined }];
 }
 
-/**
- * Reads the current values of all sysctls that lvsctl has set, as listed in the given sysctl file. The topology names
- * only the keys that it needs now, but lvsctl must also restore the keys of an earlier topology.
- */
+/** Reads the sysctls that the given file lists, because lvsctl must also restore those of an earlier topology. */
 export const recordedSysctlsFact: Fact<
   { readonly file: string; readonly pathsAlreadyRead: readonly string[] },
   Record<string, string>

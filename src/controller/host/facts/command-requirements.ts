@@ -8,7 +8,6 @@ export interface CommandRequirements {
   readonly groups: readonly string[];
   /** Executable files, each as an absolute path or as a name in the PATH of commands. */
   readonly programs: readonly string[];
-  /** The scripts of interpreters. */
   readonly scripts: readonly string[];
 }
 

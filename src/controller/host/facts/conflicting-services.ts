@@ -5,10 +5,7 @@ import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export interface ConflictFacts {
-  /**
-   * Maps each interface managed by systemd-networkd to its .network file. An interface is omitted if networkd is
-   * configured to keep addresses that other programs add to it.
-   */
+  /** The .network file of each interface on which systemd-networkd removes the addresses of other programs. */
   readonly networkd: Readonly<Record<string, string>>;
   /** Interfaces that NetworkManager manages. */
   readonly networkManager: readonly string[];
@@ -16,10 +13,7 @@ export interface ConflictFacts {
   readonly dhcpcd: boolean;
   /** Whether the interface kube-ipvs0 exists, which kube-proxy creates in IPVS mode. */
   readonly kubeProxy: boolean;
-  /**
-   * Services in the IPVS table, such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent is running, because the agent's
-   * state already lists them.
-   */
+  /** Such as `tcp 10.0.0.1:80` or `fwm 6`. Empty if an agent runs, because its state lists them. */
   readonly services: readonly string[];
 }
 
@@ -83,10 +77,7 @@ done
   },
 };
 
-/**
- * Parses a line of /proc/net/ip_vs (net/netfilter/ipvs/ip_vs_ctl.c, ip_vs_info_seq_show). Values are hexadecimal; IPv6
- * is in brackets.
- */
+/** In /proc/net/ip_vs, values are hexadecimal and IPv6 is in brackets (ip_vs_ctl.c, ip_vs_info_seq_show). */
 function parseIpvsService(line: string): string | undefined {
   const mark = /^FWM +([0-9A-F]{8}) /.exec(line)?.[1];
   if (mark !== undefined) return `fwm ${Number.parseInt(mark, 16)}`;

@@ -14,16 +14,12 @@ export interface InterfaceDiagnostics {
   readonly mtu: number;
   /** The interface's value of net.ipv4.conf.*.rp_filter. 1 means strict filtering. */
   readonly reversePathFilter: number;
-  /**
-   * Whether large receive offload (LRO) is on, or null if unknown. LRO is a problem, because it merges packets that
-   * IPVS must forward individually.
-   */
+  /** Whether LRO merges packets that IPVS must forward one by one, or null if unknown. */
   readonly largeReceive: boolean | null;
 }
 
 export interface HostDiagnostics {
   readonly listening: readonly ListeningSocket[];
-  /** The ip_nonlocal_bind sysctls that are on. */
   readonly nonlocalBind: readonly string[];
   readonly interfaces: Readonly<Record<string, InterfaceDiagnostics>>;
   /** Current and maximum number of conntrack entries, or null if connection tracking is not loaded. */

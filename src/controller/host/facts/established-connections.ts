@@ -9,10 +9,7 @@ import type { Fact } from './host-fact-interface.ts';
 import { parseGrepOutput } from './limited-grep.ts';
 
 export interface EstablishedConnections {
-  /**
-   * Maps each connection (client and VIP, with their ports) to the address that IPVS forwards it to. Addresses are in
-   * the hexadecimal notation of /proc/net/ip_vs_conn.
-   */
+  /** The address to which IPVS forwards each connection, in the hexadecimal notation of /proc/net/ip_vs_conn. */
   readonly connections: ReadonlyMap<string, string>;
   /** False if the table is too large, too slow or unreadable. */
   readonly isWhole: boolean;

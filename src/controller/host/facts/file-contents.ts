@@ -3,10 +3,7 @@ import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import type { Fact } from './host-fact-interface.ts';
 
-/**
- * File contents by path. Missing files are omitted. An oversized file is truncated, so its content never equals the
- * content that lvsctl wants to write.
- */
+/** Omits missing files. An oversized one is truncated, so it never equals what lvsctl wants to write. */
 export type FileContents = Readonly<Record<string, string>>;
 
 /** The command that prints files in the format that {@link fileContentsFact} parses. */
@@ -35,8 +32,5 @@ export const fileContentsFact: Fact<readonly string[], FileContents> = {
   },
 };
 
-/**
- * The header that head(1) prints before each file. A file containing such a line is misread, but managed files never
- * contain one.
- */
+/** head(1) prints this before each file. No managed file contains such a line. */
 const FILE_HEADER = /^==> (\/[^\n]+) <==\n/gm;

@@ -8,10 +8,7 @@ export interface FirewallSupport {
   readonly isFirewalldPending: boolean;
 }
 
-/**
- * A test for a module starts processes, so it is made only if the answer matters. A kernel without a module folder
- * cannot be tested.
- */
+/** A module is tested only if it matters, because that starts processes. It needs a module folder. */
 export const firewallSupportFact: Fact<{ readonly isDirector: boolean }, FirewallSupport> = {
   name: 'firewall support',
   script: ({ isDirector }) => `[ ! -e ${FIREWALLD_PENDING_FILE} ] || echo pending

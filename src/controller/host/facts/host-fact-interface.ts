@@ -6,10 +6,7 @@
 export interface Fact<Query, Result> {
   /** The name that identifies this shell code and its output within the combined script that is sent to the host. */
   readonly name: string;
-  /**
-   * Returns the shell code that prints the information. The code changes nothing and always succeeds, even if the
-   * information is missing.
-   */
+  /** The shell code changes nothing and always succeeds, even if the information is missing. */
   script(query: Query): string;
   /** Parses the output of the shell code. Never throws: lines that cannot be parsed are ignored. */
   parse(printed: string): Result;

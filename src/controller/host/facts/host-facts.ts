@@ -123,7 +123,6 @@ export interface HostQuery {
   readonly scriptUser: string;
   /** Files that will be executed as root, each as an absolute path or as a name in the PATH. */
   readonly rootPrograms: readonly string[];
-  /** The paths at which the files of all commands can be. */
   readonly commandPaths: readonly string[];
   readonly routingDaemon: RoutingDaemonQuery;
   readonly commandRequirements: CommandRequirements | null;
@@ -178,10 +177,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
 const PASSWD = '/etc/passwd';
 const MEMINFO = '/proc/meminfo';
 
-/**
- * Parses the output of the script that reads a host's current state. `results` has one entry per part of the script, in
- * any order. A part that did not run is treated as having printed nothing.
- */
+/** `results` may be in any order. A part that did not run counts as having printed nothing. */
 export function parseFacts(results: readonly StepResult[], { paths, marks, scriptUser }: HostQuery): HostFacts {
   const printed = new Map(results.map(({ name, stdout }) => [name, stdout]));
   const read = <Result>(fact: Fact<never, Result>): Result => fact.parse(printed.get(fact.name) ?? '');

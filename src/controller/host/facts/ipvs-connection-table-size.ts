@@ -9,10 +9,7 @@ export interface ConnectionTableFacts {
 }
 
 const BITS_PATH = '/sys/module/ip_vs/parameters/conn_tab_bits';
-/**
- * The sysfs file that exists only if ip_vs was loaded as a module, and not if it is built into the kernel
- * (Documentation/ABI/stable/sysfs-module).
- */
+/** This exists only if ip_vs is a loaded module, not built in (Documentation/ABI/stable/sysfs-module). */
 const INITSTATE_PATH = '/sys/module/ip_vs/initstate';
 
 export const CONNECTION_TABLE_PATHS: readonly string[] = [BITS_PATH, INITSTATE_PATH];

@@ -3,10 +3,7 @@ import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 export type ModuleState = 'loaded' | 'available' | 'absent';
 
-/**
- * Reads the state of each named kernel module. The script starts a process only for modules that are not loaded. A
- * built-in module counts as loaded.
- */
+/** A process is started only for a module that is not loaded. A built-in module counts as loaded. */
 export const modulesFact: Fact<readonly string[], Readonly<Record<string, ModuleState>>> = {
   name: 'modules',
   script: (names) => `read -r kernel </proc/sys/kernel/osrelease

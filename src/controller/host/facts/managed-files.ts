@@ -32,10 +32,7 @@ export function parseManagedFiles(
   );
 }
 
-/**
- * Returns the lines in which lvsctl has recorded what it configured on the host. They are the `#:` comment lines of the
- * files that lvsctl manages. The `#:` prefix is removed.
- */
+/** Returns the `#:` lines of the managed files, without that prefix. */
 export function extractRecords(files: Readonly<Record<string, FileFacts>>, { record }: FileMarkers): string[] {
   const start = `${record} `;
   return Object.values(files)

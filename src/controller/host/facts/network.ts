@@ -35,15 +35,9 @@ export interface NetworkFacts {
   readonly rules: readonly PolicyRule[];
   /** The default gateways in the routing table for NAT replies, at most one per address family. */
   readonly returnVias: readonly Address[];
-  /**
-   * The gateways of the /1 routes (such as 0.0.0.0/1), at most one per address family. lvsctl adds a pair of /1 routes
-   * to override the host's default route without removing it.
-   */
+  /** The gateways of the /1 routes with which lvsctl overrides a default route, at most one per family. */
   readonly halfVias: readonly Address[];
-  /**
-   * The result of `ip route get` for each queried IP address. Unreachable addresses and the host's own addresses are
-   * omitted.
-   */
+  /** The result of `ip route get`, except for unreachable addresses and the host's own. */
   readonly ways: Readonly<Record<Address, RouteLookup>>;
   /** The queried interfaces that are up (IFF_UP). */
   readonly up: readonly string[];
@@ -58,10 +52,7 @@ export interface NetworkQuery {
   readonly table: number;
   readonly destinations: readonly Address[];
   readonly interfaces: readonly string[];
-  /**
-   * Whether to read what only a return route needs: IPv6 rules and routes, and whether rules can match ports. With
-   * `ifFileExists`, they are read only if that file exists on the host.
-   */
+  /** Whether to read what only a return route needs. With `ifFileExists`, that file must exist too. */
   readonly ipv6: boolean | { readonly ifFileExists: string };
 }
 

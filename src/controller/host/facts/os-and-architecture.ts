@@ -6,15 +6,9 @@ const PROGRAMS = ['ip', 'sysctl', 'modprobe', 'gzip', 'useradd', 'nft', 'iptable
 export type Program = (typeof PROGRAMS)[number];
 
 export interface SystemFacts {
-  /**
-   * The CPU architecture, or null if it is unsupported. An architecture is reported only if it matches the kernel and
-   * its dynamic loader is installed.
-   */
+  /** null unless it is supported, matches the kernel, and has its dynamic loader installed. */
   readonly architecture: 'x64' | 'arm64' | null;
-  /**
-   * The machine type, as printed by `uname -m`. It is null before Linux 6.1, where reading it would need an extra
-   * process.
-   */
+  /** As in `uname -m`. It is null before Linux 6.1, where it would cost a process. */
   readonly machine: string | null;
   /** The kernel release, as printed by `uname -r`. */
   readonly kernel: string;
@@ -32,10 +26,7 @@ export interface SystemFacts {
 }
 
 export interface SystemQuery {
-  /**
-   * The hash of the agent release that the host should run. If that release is already installed, the script does not
-   * read the glibc version, which saves starting a process.
-   */
+  /** If this release is installed, the script saves the process that reads the glibc version. */
   readonly release: string | null;
 }
 
@@ -72,10 +63,7 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
   },
 };
 
-/**
- * Returns the values of ID and ID_LIKE from os-release, without quotes or duplicates. ID comes first, unless ID_LIKE is
- * a single word and precedes ID in the file.
- */
+/** ID and ID_LIKE of os-release. ID comes first, unless ID_LIKE is one word and precedes it in the file. */
 function parseDistribution(lines: readonly string[]): string[] {
   const values = lines.filter((line) => line.startsWith('os ')).map((line) => line.slice(3).replace(/["']/g, ''));
   const words = values
@@ -86,10 +74,7 @@ function parseDistribution(lines: readonly string[]): string[] {
 
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
-/**
- * Returns the architecture whose dynamic loader is installed. The architecture must also match the kernel's machine
- * type if that is known, because an emulator or cross compiler may have installed a loader for another architecture.
- */
+/** A loader must match the kernel's machine type, because an emulator or cross compiler may install others. */
 function detectArchitecture(machine: string | null, lines: readonly string[]): SystemFacts['architecture'] {
   const loaders = (['x64', 'arm64'] as const).filter((name) => lines.includes(`arch ${name}`));
   return loaders.find((name) => machine === null || MACHINES[name] === machine) ?? null;

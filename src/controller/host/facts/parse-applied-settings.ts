@@ -51,7 +51,6 @@ export interface RecordedAcceptRule {
   readonly rule: string;
 }
 
-/** Returns the rules that lvsctl has added to the host's firewall. */
 export function parseFirewallRecords(records: readonly string[]): readonly RecordedAcceptRule[] {
   return records.flatMap((record) => {
     const [, program, table, base, rule] = /^opened ([^|]+)\|([^|]+)\|([^|]+)\|(.+)$/.exec(record) ?? [];

@@ -3,10 +3,7 @@ import { listCandidatePaths } from '../../../model/command-environment.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
-/**
- * Maps the path of each unsafe program to the first component of its resolved path that non-root users can modify. Safe programs
- * are omitted.
- */
+/** For each unsafe program, the first component of its resolved path that non-root users can modify. */
 export type UnsafePathComponents = Readonly<Record<string, string>>;
 
 /**
@@ -36,10 +33,7 @@ function renderTriedPaths(program: string): string {
   return `$(for f in ${paths}; do echo "$f"; [ ! -f "$f" ] || [ ! -x "$f" ] || break; done)`;
 }
 
-/**
- * Matches the mode, owner, group and name in a line of namei output. The line for a missing path component does not
- * match, because namei prints no mode for it.
- */
+/** The mode, owner, group and name in a line of namei. A missing component has no mode, and does not match. */
 const NAMEI_LINE = /^ *([a-zA-Z-])[r-][w-][xsS-][r-]([w-])[xsS-][r-]([w-])([xtT-]) +(\S+) +\S+ +(.+)$/;
 
 /**

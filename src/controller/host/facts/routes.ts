@@ -7,26 +7,17 @@ export interface RouteFact {
   readonly device: string;
   /** The MTU of the device, in bytes. */
   readonly mtu: number;
-  /**
-   * The TCP MSS that is advertised on this route, in bytes. null means the kernel default, which is derived from the
-   * MTU.
-   */
+  /** The advertised TCP MSS in bytes, or null for the kernel's default. */
   readonly advmss: number | null;
 }
 
 export interface RoutesQuery {
   readonly tunnelled: boolean;
-  /**
-   * The names of the tunnel devices that lvsctl uses. If one of them exists on the host, the routes are read even if no
-   * tunnel is configured any more. lvsctl may still have to remove the MSS limit that it set on those routes.
-   */
+  /** If one of these exists, the routes are read even without a tunnel, because they may still have an MSS limit. */
   readonly tunnelDevices: readonly string[];
 }
 
-/**
- * Reads the IPv4 routes with their MTU and `advmss`. No routes are reported on hosts with busybox, because its `ip`
- * command does not support `advmss`.
- */
+/** Reports no routes with busybox, whose `ip` lacks `advmss`. */
 export const routesFact: Fact<RoutesQuery, readonly RouteFact[]> = {
   name: 'routes',
   script({ tunnelled, tunnelDevices }) {
@@ -65,10 +56,7 @@ const DISPLAY_ONLY_FLAGS = new Set([
   'unresolved',
 ]);
 
-/**
- * Parses one line of `ip route` output. Skips multipath routes. Also skips routes with an explicit MTU, because the
- * administrator has already tuned them.
- */
+/** Skips multipath routes, and routes whose MTU the administrator has set. */
 function parseRouteLine(line: string, mtus: ReadonlyMap<string, number>): RouteFact[] {
   if (!/^(default|[\d./]+) /.test(line) || / (mtu|nexthop) /.test(line)) return [];
   const device = / dev (\S+)/.exec(line)?.[1] ?? '';

@@ -6,7 +6,6 @@ export interface RoutingDaemonFacts {
   readonly path: string;
   /** `unused`: the file is missing, or configures no routing. `edited`: it has lvsctl's header, but other content. */
   readonly file: 'managed' | 'edited' | 'unused' | 'foreign';
-  /** The hash in the header. */
   readonly hash: string | null;
   readonly needsReload: boolean;
   /** Whether lvsctl has recorded the earlier state of BIRD, and has not restored it yet. */

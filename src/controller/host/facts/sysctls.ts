@@ -4,10 +4,7 @@ import type { FileContents } from './file-contents.ts';
 
 const ROOT = '/proc/sys/';
 
-/**
- * Converts a sysctl key to its path in /proc/sys. A dot inside a name, such as `eth0.100`, is written as a slash in the
- * key but stays a dot in the path (sysctl(8)).
- */
+/** A dot inside a name, such as `eth0.100`, is a slash in the key but a dot in the path (sysctl(8)). */
 export function toSysctlPath(key: string): string {
   return `${ROOT}${swapDotsAndSlashes(key)}`;
 }

@@ -11,10 +11,7 @@ export interface UnitFacts {
 
 export interface UnitQuery {
   readonly name: string;
-  /**
-   * The socket that the unit's process creates at start-up. Before systemd 236, its age shows whether the process was
-   * started with an older unit file. If null, `stale` is always false.
-   */
+  /** Before systemd 236, the age of this socket shows whether the process has an older unit file. */
   readonly socket: string | null;
 }
 

@@ -6,17 +6,11 @@ import type { AgentFacts } from '../facts/agent-status.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 import { UNPACK_SCRIPT } from './release-archive.ts';
 
-/**
- * The path to which the archive of an agent release is uploaded. It is on the same file system as the installed
- * releases, so that the unpacked release can be moved into place with an atomic rename.
- */
+/** On the file system of the releases, so that an atomic rename can install the unpacked upload. */
 export const UPLOAD_PATH = `${AGENT_PATHS.root}/incoming.gz`;
 export const STAGING_FOLDER = `${AGENT_PATHS.root}/incoming`;
 
-/**
- * Returns the parts of an agent release that must be uploaded. The Node.js binary is skipped if an installed release
- * has the same binary.
- */
+/** The Node.js binary is skipped if an installed release has the same one. */
 export function findMissingReleaseParts(
   agent: AgentFacts,
   release: string,
@@ -26,10 +20,7 @@ export function findMissingReleaseParts(
   return Object.hasOwn(agent.nodes, node) ? 'all but node' : 'all';
 }
 
-/**
- * The hashes that identify a release and its parts. They are stored as the three lines of the file `stamp` in the
- * release folder.
- */
+/** These are the three lines of the file `stamp` in a release folder. */
 export interface ReleaseHashes {
   readonly hash: string;
   readonly node: string;
@@ -118,10 +109,7 @@ const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum
 /** Removes the remains of a failed upload. */
 export const CLEAR_UPLOAD_COMMANDS: readonly Command[] = [runCommand('rm', '-rf', UPLOAD_PATH, STAGING_FOLDER)];
 
-/**
- * Activates the desired agent release by pointing the `current` symbolic link at it, and deletes all older releases but
- * one. Uploading the release is done separately, beforehand.
- */
+/** Points `current` at the release, which is uploaded earlier, and deletes all older ones but one. */
 export const agentReleaseOperation: Operation = {
   name: 'agent release',
   done: 'selected the agent release',
@@ -164,10 +152,7 @@ export const agentReleaseOperation: Operation = {
   },
 };
 
-/**
- * Returns the installed releases that can be deleted. The desired release is kept, and the previous release is kept for
- * manual rollback.
- */
+/** The previous release is kept for a manual rollback. */
 function listObsoleteReleases({ releases, current, state }: AgentFacts, desired: string): string[] {
   const others = releases.filter((release) => release !== desired);
   const kept = [current, state?.release].find((candidate) => candidate && others.includes(candidate)) ?? others.at(-1);

@@ -19,10 +19,7 @@ export function buildEmptyDesiredHost(desired: EmptyHostSource): DesiredHost {
 /** The exit code of systemctl(1) for a unit that does not exist. */
 const NO_SUCH_UNIT = 5;
 
-/**
- * The command that stops lvs-agent and lvs-vrrp with one `systemctl` call. Both units treat this as a permanent
- * shutdown and not as a restart, so a MASTER releases its VIPs.
- */
+/** With one `systemctl` call, both units see a permanent stop, so a MASTER releases its VIPs. */
 export const STOP_AGENT: Command = {
   kind: 'run',
   argv: ['systemctl', 'stop', AGENT_UNIT, VRRP_UNIT],

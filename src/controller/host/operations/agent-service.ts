@@ -16,10 +16,7 @@ import {
 import { hasUnitChanged, UNIT_CHANGED } from './managed-files.ts';
 import { buildVrrpRestartCommands, findVrrpRestartReason } from './vrrp-service.ts';
 
-/**
- * The name of the part of the remote script that configures and starts the agent. If a running agent receives a new
- * configuration without a restart, the output of this part is the agent's HTTP response.
- */
+/** If a running agent gets a new configuration, the output of this step is its HTTP response. */
 export const AGENT_STEP = 'agent';
 
 /**

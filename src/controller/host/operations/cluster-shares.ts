@@ -100,7 +100,6 @@ function isOwnShare(share: ClusterShare, { cluster, identity, director, wasDirec
   return share.cluster === UNNAMED_CLUSTER ? isFormerName || isOurs : isFormerName && isOurs;
 }
 
-/** Lists the addresses of a cluster that a realserver's network refers to. */
 export function listAddresses({ vips, returnRoute }: RealserverNetwork): Address[] {
   return [...vips.map(({ address }) => address), ...(returnRoute ? [returnRoute.via] : [])];
 }

@@ -5,17 +5,14 @@
 
 import { formatEndpoint, getHostPrefix } from '../../../model/address.ts';
 import { type Finding, hostFinding } from '../../../model/finding.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
 import type { DesiredDirector, DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 type AgentState = NonNullable<NonNullable<HostFacts['agent']>['state']>;
-/** An IPVS service as reported by the agent. */
 type ServiceState = AgentState['ipvs']['services'][number];
 
-/**
- * Guest agents of cloud providers. They add the addresses that the provider has assigned to the machine, and remove
- * other addresses.
- */
+/** These guest agents remove the addresses that the cloud provider has not assigned. */
 export const CLOUD_AGENT_UNITS = ['google-guest-agent.service', 'walinuxagent.service', 'waagent.service'] as const;
 
 export function listConflictWarnings({ director }: DesiredHost, { rivals, units, agent }: HostFacts): Finding[] {
@@ -62,17 +59,14 @@ export function listConflictWarnings({ director }: DesiredHost, { rivals, units,
       : [
           hostFinding(
             'host.rival_program',
-            `IPVS has services that are not in the topology (${formatShortList(foreign)})`,
+            `IPVS has services that are not in the topology (${listFirst(foreign)})`,
             `lvsctl does not change them. If another program created them, disable it, because it may also change lvsctl's services. Delete unused services with ipvsadm -D, and from the rules that ipvsadm.service loads at boot.`,
           ),
         ]),
   ];
 }
 
-/**
- * Returns the path of a drop-in for a .network file. The .network file itself may be generated, for example by netplan,
- * so a change to it would not last.
- */
+/** The .network file itself may be generated, as by netplan, so a change to it would not last. */
 function toDropInPath(networkFile: string): string {
   return `/etc/systemd/network/${networkFile.slice(networkFile.lastIndexOf('/') + 1)}.d/keep.conf`;
 }
@@ -82,14 +76,11 @@ function describeKubeProxy({ endpoints }: DesiredDirector): Finding {
   return hostFinding(
     'host.rival_program',
     `kube-proxy runs in IPVS mode here (kube-ipvs0 exists)`,
-    `It deletes IPVS services that it does not know, which resets their connections. Make sure that ipvs.excludeCIDRs in its configuration covers ${formatShortList(networks)}.`,
+    `It deletes IPVS services that it does not know, which resets their connections. Make sure that ipvs.excludeCIDRs in its configuration covers ${listFirst(networks)}.`,
   );
 }
 
-/**
- * Warns if a realserver does not have its RIP on any interface. This is usually a typo, and the health checks then test
- * another host. It is only a warning, because the address may be forwarded to the realserver.
- */
+/** This is usually a typo, but only a warning, because the address may be forwarded to the realserver. */
 export function listMissingRipWarnings({ serves }: DesiredHost, { network: { addresses } }: HostFacts): Finding[] {
   const missing = serves.map(({ rip }) => rip).filter((rip) => !addresses.some(({ address }) => address === rip));
   return (addresses.length === 0 ? [] : [...new Set(missing)]).map((rip) =>
@@ -111,10 +102,7 @@ function isManagedService(service: string, { listeners, reservedMarks: { first, 
   return listeners.includes(service) || (mark >= first && mark <= last);
 }
 
-/**
- * Lists the IPVS services that other software has created. A service from an earlier topology that is still draining is
- * not included.
- */
+/** Leaves out a service of an earlier topology that is still draining. */
 function listForeignServices({ ipvs }: AgentState): string[] {
   return ipvs.services
     .filter(({ name }) => name === null)
@@ -125,9 +113,4 @@ function listForeignServices({ ipvs }: AgentState): string[] {
 function formatService({ protocol, address, port, mark }: ServiceState): string {
   if (protocol === 'fwm') return `fwm ${mark}`;
   return `${protocol} ${formatEndpoint(address, port)}`;
-}
-
-function formatShortList(names: readonly string[]): string {
-  const more = names.length - 3;
-  return more > 0 ? `${names.slice(0, 3).join(', ')} and ${more} more` : names.join(', ');
 }

@@ -19,10 +19,6 @@ export function chooseConnectionTableBits({ director }: DesiredHost, facts: Host
   return bits > OLD_KERNEL_MAX_BITS && isKernelBefore(facts.system, [6, 5]) ? OLD_KERNEL_MAX_BITS : bits;
 }
 
-/**
- * Returns a warning if the IPVS connection table does not have the configured size. The caller adds the host name to
- * the warning.
- */
 export function listConnectionTableWarnings(desired: DesiredHost, facts: HostFacts): Finding[] {
   const desiredBits = desired.director?.connectionTableBits ?? null;
   const { bits, builtIn } = facts.connectionTable;

@@ -50,10 +50,7 @@ export const hostRouteOperation: Operation = {
   },
 };
 
-/**
- * Returns the default route through the director (`gateway.scope: host`) if it is not permanent yet, otherwise null.
- * The route becomes permanent once it has been added and a new SSH connection to the host has succeeded.
- */
+/** The route of `gateway.scope: host` is pending until a new SSH connection has succeeded with it. */
 export function findPendingHostRoute({ placed: { returnRoute } }: DesiredHost, facts: HostFacts): ReturnRoute | null {
   if (!returnRoute?.hostWide) return null;
   const isConfirmed = facts.files[MANAGED_PATHS.hostRoute]?.content.trim() === returnRoute.via;

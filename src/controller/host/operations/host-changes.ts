@@ -84,10 +84,7 @@ export type ReportedStep = Step & { readonly done?: string };
 
 export interface HostChanges {
   readonly changes: readonly Change[];
-  /**
-   * The commands to run on the host, grouped by configuration area, such as sysctls or VIPs. Areas that need no
-   * commands are omitted.
-   */
+  /** The commands by area, such as sysctls or VIPs. An area without commands is omitted. */
   readonly steps: readonly ReportedStep[];
   /** For each configuration area that needs no change (such as sysctls or VIPs), the reason why. */
   readonly reasons: Readonly<Record<string, string>>;
@@ -100,10 +97,6 @@ export interface OperationDiff {
   readonly commands: readonly Command[];
 }
 
-/**
- * Returns the planned changes and commands for each configuration area of a host (sysctls, VIPs and so on) that differs
- * from the desired state.
- */
 export function listOperationDiffs(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationDiff[] {
   return decideOperations(desired, facts, context).flatMap(([{ name }, outcome]) =>
     'changes' in outcome && outcome.changes.length > 0 ? [{ name, ...outcome }] : [],

@@ -11,10 +11,7 @@ import type { Digest } from '../desired/managed-file.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 
 export interface Change {
-  /**
-   * The symbol that the plan shows: `+` for an addition, `~` for a change, `-` for a removal, and `!` for a notice
-   * about how a change is made.
-   */
+  /** `+` adds, `~` changes, `-` removes, and `!` is a notice about how a change is made. */
   readonly sign: '+' | '~' | '-' | '!';
   /** What is added, changed or removed. */
   readonly what: string;
@@ -22,10 +19,7 @@ export interface Change {
   readonly why: string;
   /** A shorter form of `why`, which a plan shows unless -v is given. */
   readonly shortWhy?: string;
-  /**
-   * A fixed identifier for the kinds of change that callers need to recognize, so that they do not have to match the
-   * display text.
-   */
+  /** Lets a caller recognize a kind of change without its text. */
   readonly code?: 'release-upload' | 'agent-config' | 'agent-unit' | 'default-route' | 'sysctl';
 }
 
@@ -51,10 +45,7 @@ export interface OperationContext {
    * - `file` is the content of the key file. It is set only during `lvsctl apply`.
    */
   readonly exchange: { readonly id: string | null; readonly file: Secret | null } | null;
-  /**
-   * Whether `lvsctl apply` must keep some directors in the BACKUP state. This prevents two MASTERs while the directors
-   * have incompatible VRRP settings.
-   */
+  /** Whether some directors must stay BACKUP, because incompatible VRRP settings would give two MASTERs. */
   readonly pinned: boolean;
   /** Whether the agent gets its configuration on trial. Nothing that the previous one needs may be removed then. */
   readonly isTrial?: boolean | undefined;
@@ -67,10 +58,7 @@ export interface Operation {
   decide(desired: DesiredHost, facts: HostFacts, context: OperationContext): OperationResult;
 }
 
-/**
- * Combines planned changes and their commands into an OperationResult. If there is nothing to change, the result
- * contains only the explanation given in `nothing`.
- */
+/** Without a change, the result has only the explanation in `nothing`. */
 export function toOperationResult(
   changes: readonly Change[],
   commands: readonly Command[],

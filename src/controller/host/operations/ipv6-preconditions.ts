@@ -8,10 +8,7 @@ import type { HostFacts } from '../facts/host-facts.ts';
 const FORWARDING = 'net.ipv6.conf.all.forwarding';
 const DISABLED_ON_LO = 'net.ipv6.conf.lo.disable_ipv6';
 
-/**
- * An unused global IPv6 address. Looking up the route to this address finds the default route. It is the first address
- * of the global unicast range (RFC 4291 section 2.4).
- */
+/** The first global unicast address (RFC 4291 section 2.4). It is unused, so its route is the default one. */
 const DEFAULT_ROUTE_PROBE = parseAddress('2000::');
 
 /** Returns the sysctl keys that the IPv6 checks need to read. */
@@ -52,10 +49,7 @@ function checkIpv6Enabled({ placed }: DesiredHost, { sysctls }: HostFacts): Find
   ];
 }
 
-/**
- * Detects a default route that would be lost because it comes from router advertisements. With forwarding on,
- * accept_ra=1 ignores these advertisements (Documentation/networking/ip-sysctl.rst).
- */
+/** With forwarding on, accept_ra=1 ignores router advertisements (Documentation/networking/ip-sysctl.rst). */
 function checkAdvertisedDefaultRoute(desired: DesiredHost, { sysctls, network }: HostFacts): Finding[] {
   const route = DEFAULT_ROUTE_PROBE === undefined ? undefined : network.ways[DEFAULT_ROUTE_PROBE];
   if (!isForwardingIpv6(desired) || sysctls[FORWARDING] === '1' || route?.advertised !== true) return [];

@@ -27,10 +27,7 @@ export function isKeepalivedRunning({ units }: Pick<HostFacts, 'units'>): boolea
   return units[KEEPALIVED_UNIT]?.active ?? false;
 }
 
-/**
- * Reads the file in which lvsctl saved keepalived's state before stopping keepalived. Returns null if lvsctl has not
- * stopped keepalived on this host.
- */
+/** null if lvsctl has not stopped keepalived on this host. */
 export function readKeepalivedRecord({ files }: HostFacts): KeepalivedRecord | null {
   const file = files[MANAGED_PATHS.keepalived];
   if (file === undefined || file.managed === null) return null;

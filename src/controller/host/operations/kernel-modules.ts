@@ -1,10 +1,7 @@
 /** Plans the commands that load the kernel modules that a host needs. */
 import { type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
-/**
- * Loads the modules that are not loaded yet. At boot, the modules-load.d file loads them. If the kernel lacks a
- * required module, the precondition checks report it.
- */
+/** At boot, the modules-load.d file loads them. The preconditions report a module that the kernel lacks. */
 export const kernelModulesOperation: Operation = {
   name: 'kernel modules',
   done: 'loaded the kernel modules',

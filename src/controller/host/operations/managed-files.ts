@@ -86,10 +86,7 @@ export function listFileChanges(desired: DesiredHost, facts: HostFacts, context:
   ];
 }
 
-/**
- * Returns the files that lvsctl should write to the host. The sysctl file also records the value that each sysctl had
- * before lvsctl changed it. A value that is already recorded is kept; otherwise it is read from the running kernel.
- */
+/** The sysctl file records each value before lvsctl's first change, from an earlier record or the kernel. */
 export function buildDesiredFiles(desired: DesiredHost, facts: HostFacts, { digest }: OperationContext): ManagedFile[] {
   const originals = Object.fromEntries(
     Object.keys(desired.sysctls).map((key) => [

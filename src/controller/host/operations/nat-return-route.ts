@@ -113,10 +113,7 @@ function findReturnGateway({ network }: HostFacts, family: Family): Address | nu
   return network.returnVias.find((via) => getFamily(via) === family) ?? null;
 }
 
-/**
- * Builds an `ip` command for one address family. Rules and tables are separate for each family, and `ip` uses IPv4
- * unless -6 is given.
- */
+/** Each family has its own rules and tables, and `ip` uses IPv4 without -6. */
 function ipCommand(family: Family, ...args: readonly string[]): Command {
   return runCommand('ip', ...(family === 6 ? ['-6'] : []), ...args);
 }

@@ -5,10 +5,7 @@
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 
-/**
- * Installs the shared key that authenticates messages between directors. A key that is replaced stays valid for a
- * limited time, because the directors are not all updated at once.
- */
+/** A replaced key stays valid for a while, because the directors are not all updated at once. */
 export const peerSyncKeyOperation: Operation = {
   name: 'exchange key',
   done: 'installed the peer sync key',

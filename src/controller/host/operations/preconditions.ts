@@ -126,10 +126,7 @@ function checkConflictingServices({ host }: DesiredHost, units: HostFacts['units
   ];
 }
 
-/**
- * Reports each IPv6 VRRP instance whose interface has no link-local address. Multicast advertisements need such an
- * address as their source. The check must be made on the host, because the address is not part of the configuration.
- */
+/** Multicast advertisements need a link-local source address, which the topology does not contain. */
 function checkLinkLocalAddresses({ instances, vips }: DesiredDirector, { addresses }: HostFacts['network']): Finding[] {
   const isOwn = ({ address }: HostAddress): boolean =>
     isLinkLocal(address) && !vips.some((vip) => vip.address === address);

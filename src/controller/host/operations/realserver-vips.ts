@@ -10,7 +10,6 @@ import { needsGreRebuild } from './tunnels.ts';
 
 type PlacedVip = DesiredHost['placed']['vips'][number];
 
-/** Adds missing VIPs to a realserver. */
 export const addVips: Operation = {
   name: 'VIPs',
   done: 'added the VIPs',
@@ -46,10 +45,7 @@ export const removeVips: Operation = {
   },
 };
 
-/**
- * Whether the VIP is on a GRE device that is about to be recreated. Recreating the device removes its addresses, so the
- * VIP must be added again.
- */
+/** Recreating a GRE device removes its addresses. */
 function isOnRebuiltDevice({ device }: PlacedVip, placed: DesiredHost['placed'], facts: HostFacts): boolean {
   return device === GRE_DEVICE && needsGreRebuild(placed, facts);
 }

@@ -41,10 +41,7 @@ function listArpSysctls(name: string): string[] {
   return [`net.ipv4.conf.${name}.arp_ignore`, `net.ipv4.conf.${name}.arp_announce`];
 }
 
-/**
- * Lists the reply routes to look up on a DR or TUN realserver. One VIP of each address family is enough here, because
- * the path verification looks up every VIP.
- */
+/** One VIP of each family is enough here, because the path verification looks up all. */
 function listAnswerQueries({ serves }: DesiredHost): HostQuery['answers'] {
   const direct = serves.filter(({ forward }) => forward !== 'nat');
   const byFamily = new Map(direct.map((served) => [getFamily(served.address), served]));

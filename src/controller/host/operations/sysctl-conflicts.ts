@@ -47,10 +47,7 @@ export function listSysctlFileWarnings(desired: DesiredHost, facts: HostFacts): 
   );
 }
 
-/**
- * Describes each sysctl that lvsctl has set before and that now has a wrong value, with the files that set this value.
- * For example: `ip_forward is 0, must be 1: NAT is down. /etc/sysctl.conf sets it.`
- */
+/** For example: `ip_forward is 0, must be 1: NAT is down. /etc/sysctl.conf sets it.` */
 export function describeDriftedSysctls(desired: DesiredHost, facts: HostFacts): string[] {
   const runs = listRuns(desired, facts.sysctlFiles);
   const saved = parseSysctlConf(facts.sysctlFiles[MANAGED_SYSCTL_FILE] ?? '');
@@ -69,10 +66,7 @@ function listWanted({ sysctls, director }: DesiredHost): Record<string, string> 
   return { ...director?.virtualSysctls, ...sysctls };
 }
 
-/**
- * Returns the effect of a wrong sysctl value on the cluster, or null if none is known. Forwarding sysctls have no known
- * effect on a host that is only a realserver, because the cluster does not need that host to forward packets.
- */
+/** The cluster does not need a mere realserver to forward, so those sysctls have no known effect there. */
 function findEffect({ director }: DesiredHost, key: string, wanted: string): string | null {
   return director === null && key.includes('forward') ? null : findSysctlEffect(key, wanted);
 }
@@ -90,10 +84,7 @@ function listRuns(desired: DesiredHost, files: FileContents): FileLine[][] {
   return [boot, [...boot, ...read(SYSCTL_CONF)], read(SYSCTL_CONF)];
 }
 
-/**
- * Returns the sysctl.d files in the order in which they are read. Of several files with the same name, only the one in
- * the folder with the highest precedence is read.
- */
+/** Of several files with one name, only that in the folder with the highest precedence is read. */
 function sortSysctlFiles(paths: readonly string[]): string[] {
   const byName = new Map(
     SYSCTL_FOLDERS.toReversed().flatMap((folder) =>

@@ -3,10 +3,7 @@
  * only because the topology lists them.
  */
 
-/**
- * The explanation for each sysctl key and value. The first matching entry is used. A null value matches any value, and
- * `*` in a key matches an interface name.
- */
+/** The first match is used. A null value matches any value, and `*` matches an interface name. */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [
   ['net.ipv4.ip_forward', '1', 'with NAT, the director must forward the replies of realservers'],
   ['net.ipv6.conf.all.forwarding', '1', 'with NAT, the director must forward the replies of realservers'],

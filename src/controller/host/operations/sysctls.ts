@@ -7,10 +7,7 @@ import { IPVS_SYSCTL_DEFAULTS } from './ipvs-sysctl-defaults.ts';
 import { explainSysctl } from './sysctl-explanations.ts';
 import { needsGreCreation, needsGreRebuild } from './tunnels.ts';
 
-/**
- * Sets sysctl values in the running kernel with one `sysctl` call. The order of the keys is preserved: ip_forward must
- * come first, because changing it resets other IPv4 sysctls.
- */
+/** The order matters: ip_forward comes first, because changing it resets other IPv4 sysctls. */
 export const setSysctls: Operation = {
   name: 'sysctls',
   done: 'set the sysctls',
@@ -44,10 +41,7 @@ function describeSysctlChange(key: string, value: string, live: string | undefin
   return { sign: '~', what: `sysctl ${key} = ${value}`, why, shortWhy, code: 'sysctl' };
 }
 
-/**
- * Returns the current sysctl values. If the GRE device is about to be recreated, its values are omitted, because the
- * new device will not inherit them.
- */
+/** A GRE device that is recreated does not inherit its values. */
 function omitRebuiltGreSysctls(placed: DesiredHost['placed'], facts: HostFacts): HostFacts['sysctls'] {
   if (!needsGreRebuild(placed, facts)) return facts.sysctls;
   return Object.fromEntries(Object.entries(facts.sysctls).filter(([key]) => !isGreSysctl(key)));
@@ -57,10 +51,7 @@ function isGreSysctl(key: string): boolean {
   return key.includes(`.conf.${GRE_DEVICE}.`);
 }
 
-/**
- * True if a sysctl differs from the desired value only because the agent has changed it temporarily, for a planned
- * failover or a drain. The agent restores the value itself.
- */
+/** The agent changes some sysctls for a planned failover or a drain, and restores them itself. */
 export function isTemporarilySet(
   temporary: { before: string; now: string } | undefined,
   desired: string,

@@ -36,10 +36,7 @@ export const addTunnels: Operation = {
   },
 };
 
-/**
- * Lists the fallback tunnel devices in use (tunl0 and ip6tnl0). The kernel creates these devices itself, and they
- * receive packets that match no other tunnel.
- */
+/** The kernel creates tunl0 and ip6tnl0 itself. They get the packets that match no other tunnel. */
 function listFallbackDevices({ tunnel, tunnel6 }: Pick<RealserverNetwork, 'tunnel' | 'tunnel6'>): string[] {
   return [...(tunnel ? ['tunl0'] : []), ...(tunnel6 ? [IPV6_DEVICE] : [])];
 }

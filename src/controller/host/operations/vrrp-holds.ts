@@ -8,10 +8,7 @@ import type { AgentFacts } from '../facts/agent-status.ts';
 import { buildAgentRequest } from './agent-service.ts';
 import { type Operation, toOperationResult } from './host-operation-interface.ts';
 
-/**
- * The owner name that `lvsctl apply` puts on its holds (instructions to stay BACKUP). The command removes only holds
- * that have this name.
- */
+/** `lvsctl apply` removes only the holds with this owner. */
 const HOLD_OWNER = 'lvsctl apply';
 
 /** How long a hold (an instruction to stay BACKUP) lasts. The agent's default is the same. */
@@ -19,10 +16,7 @@ const HOLD_DURATION_MS = 600_000;
 
 export interface InstanceHold {
   readonly instance: string;
-  /**
-   * The VRRP settings that differ between updated and not yet updated directors. These differences could cause two
-   * MASTERs, so this director must stay BACKUP during the update.
-   */
+  /** The VRRP settings that differ during the update, and could cause two MASTERs. */
   readonly why: readonly string[];
   /** The VIPs of the virtual router, both old and new. */
   readonly vips: readonly string[];
@@ -38,10 +32,7 @@ export function buildHoldCommand({ instance, why, vips }: InstanceHold): Command
   return buildAgentRequest('POST', '/v1/hold', `${JSON.stringify(body)}\n`);
 }
 
-/**
- * Builds a command that writes a file with the VRRP instances that must stay BACKUP. It is used for a director whose
- * agent is not running yet. The agent reads the file at start-up.
- */
+/** For a director whose agent does not run yet. The agent reads the file when it starts. */
 export function buildHoldsFileCommand(held: readonly InstanceHold[], now: Date): Command {
   const since = now.getTime();
   const holds = held.map(({ instance, why, vips }) => ({
@@ -71,10 +62,7 @@ export function listHeldInstances(agent: AgentFacts | null): string[] {
   );
 }
 
-/**
- * Clears "stay BACKUP" instructions that an interrupted `lvsctl apply` left on a director, so that the director can
- * become MASTER again.
- */
+/** Clears the holds that an interrupted `lvsctl apply` has left. */
 export const staleHoldsOperation: Operation = {
   name: 'holds',
   done: 'allowed the director to become MASTER again',

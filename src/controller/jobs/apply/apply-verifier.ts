@@ -48,10 +48,7 @@ export class ApplyVerifier {
   #sample: PathSample | undefined;
   #history: ChangeHistory = {};
   #factsBefore = new Map<HostRun, HostFacts>();
-  /**
-   * The cached path findings of each director. `conditions` describes the cluster at the time of the test. An entry is
-   * valid until that description changes.
-   */
+  /** An entry is valid until `conditions`, which describes the cluster at the time of the test, changes. */
   readonly #pathResults = new Map<string, { readonly conditions: string; readonly findings: Finding[] }>();
   #result: ApplyVerification | null = null;
 
@@ -225,10 +222,7 @@ export class ApplyVerifier {
     return { ...state, findings: judge({ ...state, findings: paths }) };
   }
 
-  /**
-   * Tests the paths through the directors. A cached result is reused unless the apply has changed the director or a
-   * realserver since then, or a VRRP state or health status has changed.
-   */
+  /** A result is reused until the apply changes the director or a realserver, or a role or health changes. */
   async #verifyPaths(
     run: Run,
     access: ClusterAccess,

@@ -21,8 +21,7 @@ import { buildHostContext } from '../../judge/plan/plan.ts';
 import { type ClusterAccess, readDirectors } from '../../judge/verify/verify-cluster.ts';
 import { createHostFailure } from '../../reach/host-failure.ts';
 import { type PollClock, SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
-import type { RunOutcome } from '../../steps/run/run.ts';
-import { convergeHost, failHost, type HostRun, type Run } from '../../steps/run/run.ts';
+import { convergeHost, failHost, type HostRun, type Run, type RunOutcome } from '../../steps/run/run.ts';
 import { waitForAgents } from '../../steps/run/wait-for-agents.ts';
 import { withExchangeKey } from '../../steps/update-directors/distribute-peer-sync-key.ts';
 import {
@@ -160,10 +159,7 @@ async function applyAndVerify(run: Run, host: HostRun, verifier: ApplyVerifier):
   return (await verifier.verifyCanary({ ...run, shared }, host)) && isReady;
 }
 
-/**
- * Adds the new settings to realservers and, in parallel, uploads the release to directors. The upload does not activate
- * the release.
- */
+/** Prepares the realservers and, in parallel, uploads the release without activating it. */
 async function prepareHosts(run: Run, directors: readonly HostRun[], others: readonly HostRun[]): Promise<boolean> {
   const [staged, prepared] = await Promise.all([
     stageReleases(run, directors),
@@ -189,10 +185,7 @@ async function runInSequence(
   return true;
 }
 
-/**
- * Removes old settings from the hosts, but only if every director has confirmed the new configuration. Any other director
- * may still send traffic according to the old one.
- */
+/** Only if all directors have confirmed the change, because any other may still send traffic the old way. */
 async function cleanUp(
   run: Run,
   directors: readonly HostRun[],
@@ -235,10 +228,7 @@ function removesActiveResource(wanted: RealserverNetwork, placed: RealserverNetw
   return losesVip || removesTunnel(wanted, placed) || narrowsReturnRoute(wanted.returnRoute, placed.returnRoute);
 }
 
-/**
- * Waits until the connections of removed realservers have ended. Until then, the directors still forward those
- * connections.
- */
+/** The directors forward their connections until these have ended. */
 async function waitForRemovedRealservers(run: Run, directors: readonly HostRun[], time: PollClock): Promise<boolean> {
   const findObstacle = ({ ipvs: { leaving } }: AgentState): string | null =>
     leaving.length === 0 ? null : `removed realservers still have connections: ${leaving.join(', ')}`;

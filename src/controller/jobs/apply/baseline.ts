@@ -40,10 +40,7 @@ export function describeChangedHosts(hosts: readonly HostRun[], shared: ClusterC
   return { all: toNames(hosts), withSysctls: toNames(hosts.filter(changesSysctls)) };
 }
 
-/**
- * Returns the baseline, or null if there is nothing to protect: no director runs yet, or the new configuration already
- * serves the clients.
- */
+/** null if there is nothing to protect: no director runs yet, or the new configuration already serves. */
 export async function takeBaseline(
   access: ClusterAccess,
   views: Verification['views'],

@@ -14,10 +14,7 @@ import { extractErrorCause } from '../../transport/shell/error-cause.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 
 const UNIT = 'lvs-default-route';
-/**
- * How long lvsctl tries to confirm the new default route. This time is slightly shorter than the time after which the
- * host restores its old route.
- */
+/** This is slightly less than the time after which the host restores its old route. */
 const CONFIRM_TIMEOUT_MS = (ROUTE_TRIAL_SECONDS - 5) * 1000;
 const RESPONSE_TIMEOUT_MS = 5_000;
 const POLL_MS = 500;
@@ -51,10 +48,7 @@ export async function switchDefaultRoute(run: Run, host: HostRun): Promise<boole
   return true;
 }
 
-/**
- * Makes the host try the new route. The existing SSH connection must not be used during this trial, because the
- * connection hangs if the new gateway does not work.
- */
+/** The existing SSH connection must not be used meanwhile, because it hangs if the new gateway fails. */
 async function startTrial(
   { signal }: Run,
   { connection, target }: HostRun,

@@ -1,7 +1,6 @@
 /** Says what each director runs after an apply that has not finished. */
 
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { isRead, isUnread } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead, isUnread } from '../../../model/status/director-view.ts';
 import { formatRunningTrial, TRIAL_LIMIT_MS } from '../../../model/status/trial.ts';
 import { buildHostContext } from '../../judge/plan/plan.ts';
 import { type ClusterAccess, readDirectors } from '../../judge/verify/verify-cluster.ts';

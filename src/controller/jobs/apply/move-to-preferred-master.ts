@@ -14,10 +14,7 @@ import type { FailoverMove } from '../../steps/failover/failover-move.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../../steps/run/run.ts';
 import { refreshAgent } from '../../steps/run/wait-for-agents.ts';
 
-/**
- * Lists the VRRP instances that no director ran before this apply. An instance also counts as new if a running instance
- * has the same name but is a different virtual router.
- */
+/** An instance is also new if a running one has its name, but is another virtual router. */
 export function findNewInstances(directors: readonly HostRun[]): string[] {
   const wanted = directors.flatMap((host) =>
     (host.target.wanted.director?.instances ?? []).map((instance) => ({
@@ -29,10 +26,7 @@ export function findNewInstances(directors: readonly HostRun[]): string[] {
   return [...new Set(wanted.map(({ name }) => name))].filter((name) => !known.has(name));
 }
 
-/**
- * Whether a running VRRP instance and a desired one are the same virtual router. Their name, VRID, VRRP version,
- * interface and address family must match. If one of these changes, the VRRP process restarts the instance.
- */
+/** If one of these settings changes, the VRRP process restarts the instance. */
 function isSameRouter(
   running: InstanceState,
   { name, vrid, version, family, interface: device }: DesiredInstance,

@@ -52,10 +52,7 @@ export function findPhaseBlocker(
   return `the change to VRRP ${names} is incompatible with directors that are not updated: include ${missing.join(' and ')} in the same task, and do not use serial or --limit`;
 }
 
-/**
- * Returns the changes in a host's plan that belong to this phase. The changes of all phases together form the full
- * plan.
- */
+/** The changes of all phases together are the whole plan. */
 export function listPhaseChanges(
   { wanted }: Target,
   facts: HostFacts,

@@ -31,10 +31,7 @@ function isGatewayWorking({ hosts }: Run, { via }: ReturnRoute): boolean {
   });
 }
 
-/**
- * Removes the VIPs that the run has added to a realserver. This is needed if one of them belongs to another host, which
- * the realserver could otherwise no longer reach.
- */
+/** If an added VIP belongs to another host, the realserver could no longer reach that host. */
 export function removeAddedVips(run: Run, host: HostRun, before: HostFacts): Promise<boolean> {
   const current = buildAddOnlyState(host.target.wanted, host.facts);
   const vips = current.placed.vips.filter(({ address }) => before.placed.vips.some((vip) => vip.address === address));

@@ -14,10 +14,6 @@ export function findAbsentDirectors(plans: readonly HostPlan[]): HostPlan[] {
   );
 }
 
-/**
- * Whether the apply must not start. This is the case if any host has a problem, if the state of a required director
- * cannot be read, or if no director is available.
- */
 export function isApplyBlocked(plans: readonly HostPlan[], partial: boolean): boolean {
   const directors = plans.filter(({ role }) => role === 'director');
   const allowed = partial ? findAbsentDirectors(plans) : [];

@@ -1,8 +1,7 @@
 /** Returns the updated directors to their previous configuration after a change has made things worse. */
 import type { Config } from '../../../model/config/config.ts';
 import { type Finding, hasCode } from '../../../model/finding.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState } from '../../../model/status/director-view.ts';
 import {
   renderAgentConfigFile,
   serializeAgentConfig,

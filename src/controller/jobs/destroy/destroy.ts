@@ -12,10 +12,7 @@ import { destroyDirector, destroyHost, type HostWithFacts } from '../../steps/cl
 import type { HostRun, Run, RunOutcome } from '../../steps/run/run.ts';
 import { sortDirectorsForApply } from '../../steps/update-directors/update-directors.ts';
 
-/**
- * Lists the kernel modules that `lvsctl destroy` leaves loaded, because other software may now be using them. These
- * modules are not loaded again at the next boot.
- */
+/** They stay loaded until the next boot, because other software may use them now. */
 export function listRemainingModules({ target, facts }: HostWithFacts): string[] {
   return target.wanted.modules.map(({ name }) => name).filter((name) => facts.modules[name] === 'loaded');
 }

@@ -5,10 +5,7 @@
  * argument of each script is the work folder.
  */
 
-/**
- * The folder on a host that stores the maintenance command's output and exit status. Only root can read the folder,
- * because the output may be sensitive.
- */
+/** Has the command's output and exit status. Only root can read it, because the output may be sensitive. */
 export const WORK_FOLDER = '/var/lib/lvsctl/maintenance';
 
 /**
@@ -41,10 +38,7 @@ shift
 ${WAS_DONE_FUNCTION}
 if was_done "$1" "$2"; then echo "done $at"; fi`;
 
-/**
- * A script that prints `begun` if the command was started within the last day. Its arguments are the work folder
- * and the command.
- */
+/** Prints `begun` if the command was started within a day. Arguments: the work folder and the command. */
 export const IS_BEGUN_SCRIPT = `d=$1
 shift
 ${WAS_DONE_FUNCTION}
@@ -153,7 +147,6 @@ export interface CommandStatus {
   readonly position: number;
 }
 
-/** Parses the output of POLL_SCRIPT. */
 export function parseCommandStatus(text: string): CommandStatus | null {
   const [, bootId = '', status = '', runs, going, position, output = ''] =
     /^(\S+) (-|\d+) (runs|ended) (up|down) (\d+)\n([\s\S]*)$/.exec(text) ?? [];

@@ -10,8 +10,7 @@ import { formatMaintenanceReason, MAINTENANCE_CLAIM } from '../../steps/drain/ma
 import { formatRemaining } from '../../steps/drain/progress.ts';
 import { releaseDrains } from '../../steps/drain/undrain.ts';
 import { planDrainRelease, planWorkDrains } from '../../steps/drain/work-drains.ts';
-import type { DirectorWait } from './director-connections.ts';
-import { type DirectorConnections, fetchAllStates } from './director-connections.ts';
+import { type DirectorConnections, type DirectorWait, fetchAllStates } from './director-connections.ts';
 import type { HostProblem } from './maintenance-verifier.ts';
 
 /** An agent restart or a lost connection costs one attempt. An agent that rejects the drain will do so again. */

@@ -16,7 +16,6 @@ export interface HealthSubject {
   readonly drainTarget: { readonly services: readonly string[] } | null;
 }
 
-/** Returns the subject for all roles of a host. */
 export function toHealthSubject({ directors, services }: Config, name: string): HealthSubject {
   const serving = services.filter(({ realservers }) => realservers.some((realserver) => realserver.name === name));
   return {
@@ -101,7 +100,6 @@ export function listExcusedTrackers(states: readonly AgentState[], director: str
   return new Set(all.filter((own) => own.director === director && isExcused(own)).map(toTrackerKey));
 }
 
-/** Lists the trackers of the VIPs that the director serves, with their states. */
 export function listServingTrackers(state: AgentState): { readonly key: string; readonly isDown: boolean }[] {
   return listOwnedTrackers(state).flatMap((own) =>
     own.isServing ? { key: toTrackerKey(own), isDown: own.tracker.isDown } : [],

@@ -50,7 +50,6 @@ export interface TakeOutRequest {
   readonly beforeWork?: () => Promise<void>;
 }
 
-/** Lists the hosts that a maintenance has drained or withdrawn. */
 export function listHostsOutOfService(states: readonly AgentState[]): Set<string> {
   return new Set([
     ...findMaintenanceDrains(states).map(({ realserver }) => realserver),

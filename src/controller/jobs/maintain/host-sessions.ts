@@ -141,10 +141,7 @@ export function createCompletionRecords(
   };
 }
 
-/**
- * Writes the files that mark the maintenance work as done on the hosts. This is needed for work that does not write
- * these files itself, such as a playbook.
- */
+/** For work that does not write these files itself, such as a playbook. */
 export async function recordCompletion(work: string, names: readonly string[], sessions: HostSessions): Promise<void> {
   await sessions.each(names, (session) => session.run(MARK_DONE_SCRIPT, work, getEpochSeconds()).catch(() => ''));
 }

@@ -74,7 +74,6 @@ export class LocalJobs {
     accessSync(this.folder, constants.W_OK);
   }
 
-  /** Returns the jobs that include one of the hosts. */
   find(hosts: readonly string[]): LocalJob[] {
     return (attempt(() => readdirSync(this.folder)) ?? [])
       .flatMap((name) => readJob(join(this.folder, name)) ?? [])

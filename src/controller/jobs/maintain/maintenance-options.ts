@@ -42,7 +42,6 @@ export interface MaintenanceOptions {
   readonly reporter: MaintenanceReporter;
   /** Returns true once no new work may start. */
   readonly stopping: () => boolean;
-  /** Aborts all waiting. */
   readonly signal: AbortSignal;
   readonly time: PollClock;
 }

@@ -27,7 +27,6 @@ export interface MaintenanceWork {
 export interface WorkContext {
   readonly timeoutMs: number;
   readonly doing: (host: string, what: string) => void;
-  /** Receives the hosts' output, line by line. */
   readonly onOutput: (host: string, line: string) => void;
   /** Aborts waiting for the work. */
   readonly signal: AbortSignal;

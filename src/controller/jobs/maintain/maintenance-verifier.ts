@@ -49,10 +49,7 @@ export async function verifyDrainedRealserver(
   return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
 }
 
-/**
- * Returns the failures of one director. A service failure that also occurs on another director is left out, because
- * this director is not its cause.
- */
+/** A service failure that another director has too is left out, because this one is not its cause. */
 export function findOwnFailures(findings: readonly Finding[], director: string): Finding[] {
   const failures = findings.filter(hasNotPassed);
   const isShared = ({ code, service, realserver }: Finding): boolean =>

@@ -18,7 +18,6 @@ export interface LocalCommand {
   readonly command: string;
   /** The environment of the command, without LVS_HOSTS. */
   readonly environment: NodeJS.ProcessEnv;
-  /** Receives the output of the command, line by line. */
   readonly onOutput: (line: string) => void;
 }
 
@@ -143,7 +142,6 @@ function isRecent({ folder }: LocalJob): boolean {
   return Date.now() - statSync(folder).mtimeMs < RESULT_LIFETIME_MS;
 }
 
-/** The result of a job, which is the same for all its hosts. */
 type BatchResult = (host: string) => WorkResult;
 
 function fail(why: string, ...hints: readonly string[]): BatchResult {

@@ -127,10 +127,7 @@ function formatOutputHint({ folder }: HostSession): string {
   return `the command's output is in ${folder}/output on the host`;
 }
 
-/**
- * Returns the status of the maintenance command. Returns null if the host does not respond, the status script fails, or
- * its output is invalid. Authentication and host key errors (exit code 7) are thrown, because retrying will not help.
- */
+/** null if the host gives no valid answer. An authentication or host key error is thrown, as no retry helps. */
 async function pollCommand(session: HostSession, position: number): Promise<CommandStatus | null> {
   try {
     return parseCommandStatus(await session.run(POLL_SCRIPT, String(position)));

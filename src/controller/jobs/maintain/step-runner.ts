@@ -10,7 +10,6 @@ import type { Rollout } from './rollout.ts';
 
 export interface Batch {
   readonly rollout: Rollout;
-  /** In a step, the hosts that have passed all earlier steps. */
   readonly hosts: readonly MaintainedHost[];
   readonly work: MaintenanceWork;
 }

@@ -12,10 +12,7 @@ import { type HostProblem, summarizeFailures } from './maintenance-verifier.ts';
 import { type StepContext, withCountdown } from './step-runner.ts';
 
 const DEFAULT_HEALTH_TIMEOUT_MS = 300_000;
-/**
- * How long to wait for the paths to work. The health checks already pass at this point, so only a VIP or a service
- * without checks can still be starting.
- */
+/** The checks already pass at this point, so only a VIP or a service without checks can still be starting. */
 const DEFAULT_PATH_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 

@@ -13,7 +13,6 @@ export const UNVERIFIED_ADVERTISEMENTS = 'advertisements';
 
 export interface Capture {
   readonly director: string;
-  /** All addresses that the director has. */
   readonly ownAddresses: readonly Address[];
   readonly packets: readonly CapturedAdvertisement[];
 }

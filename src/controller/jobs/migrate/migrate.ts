@@ -54,10 +54,7 @@ async function runStages(run: Run, stages: readonly Stage[]): Promise<string | n
   return null;
 }
 
-/**
- * Adds the key that authenticates state sync between directors to the migration context, because a new agent needs this
- * key.
- */
+/** A new agent needs the peer sync key. */
 async function addExchangeKey(context: MigrationContext): Promise<MigrationContext | null> {
   const agents = context.others.filter(({ facts }) => facts.units[AGENT_UNIT]?.active);
   const run = await withExchangeKey(context.run, [context.host, ...agents]);

@@ -12,10 +12,7 @@ import { findHeldInstances } from './director-state.ts';
 import type { MigrationPlan } from './plan.ts';
 
 export interface MigrationContext {
-  /**
-   * The unmodified configuration from the topology. The agents get a variant of it that marks which directors run
-   * keepalived; that variant is in `run`.
-   */
+  /** As in the topology. The agents get the variant in `run`, which marks the directors with keepalived. */
   readonly config: Config;
   /** Directors that run keepalived when the migration starts. */
   readonly keepalived: readonly string[];
@@ -55,13 +52,11 @@ export function advanceGeneration(run: Run, by: number): Run {
   return { ...run, shared: { ...run.shared, generation: run.shared.generation + by } };
 }
 
-/** Whether the host has the VIPs of any instance that is being moved. */
 export function hasAnyMovingVips({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.some((instance) => held.includes(instance));
 }
 
-/** Whether the host has the VIPs of all instances that are being moved. */
 export function hasAllMovingVips({ config, migration }: MigrationContext, host: HostRun): boolean {
   const held = findHeldInstances(config, getHostName(host), host.facts);
   return migration.moving.every((instance) => held.includes(instance));
@@ -85,9 +80,7 @@ export async function waitForAddresses(
   return (await pollUntil({ signal: run.signal, intervalMs: POLL_MS, timeoutMs, read })) ?? false;
 }
 
-/**
- * Returns how long to wait for a takeover: at least the Master_Down_Interval of the slowest instance, plus a margin.
- */
+/** At least the Master_Down_Interval of the slowest instance, plus a margin. */
 export function getTakeoverTimeoutMs({ instances }: Config): number {
   return Math.max(0, ...instances.map(({ advertIntervalMs }) => 5 * advertIntervalMs)) + TAKEOVER_MARGIN_MS;
 }

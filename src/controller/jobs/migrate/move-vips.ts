@@ -67,9 +67,7 @@ export async function preemptKeepalived(context: MigrationContext, raisedRun: Ru
   );
 }
 
-/**
- * Makes this director's agent give up the MASTER role. The successor adds the VIPs before this director removes them.
- */
+/** The successor adds the VIPs before this director removes them. */
 export async function stepDown(context: MigrationContext): Promise<boolean> {
   const { migration, run, host } = context;
   const successor = findSuccessor(context);

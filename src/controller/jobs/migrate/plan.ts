@@ -9,21 +9,16 @@ import { canBePreempted, TAKEOVER_PRIORITY } from './raise-priority.ts';
 
 export interface MigrationRequest {
   readonly config: Config;
-  /** The director to migrate. */
   readonly director: string;
   readonly back: boolean;
   /** Whether to continue even if no other director can take over the VIPs. */
   readonly partial: boolean;
-  /** The migration states of all directors whose state could be read. */
   readonly sides: readonly DirectorMigrationState[];
   /** Directors that could not be read. */
   readonly unread: readonly string[];
   /** Hash of the configuration that the agents have after the migration. */
   readonly configHash: string;
-  /**
-   * Tests whether a configuration hash belongs to one of the temporary configurations that a migration sends to the
-   * given director.
-   */
+  /** Whether the hash is that of a temporary configuration that a migration sends to this director. */
   readonly isIntermediateConfig: (director: string, configHash: string) => boolean;
 }
 
@@ -83,10 +78,7 @@ function isDone(
   return sides.every((state) => state.speaks !== 'agent' || state.configHash === configHash);
 }
 
-/**
- * Chooses the director that takes over the VIPs. Directors that run an agent are preferred, because lvsctl can control
- * them. Among equal candidates, the highest priority wins.
- */
+/** A director with an agent comes first, because lvsctl can control it. Then the priority decides. */
 function chooseSuccessor(
   { config, director, sides }: MigrationRequest,
   moving: readonly string[],

@@ -27,10 +27,7 @@ function raisePriority(instance: InstanceConfig, director: string): InstanceConf
   return { ...instance, speakers, preempt: true, preemptDelayMs: 0 };
 }
 
-/**
- * Whether an agent can preempt this director during a migration. This requires the director's priority to be below 254
- * (TAKEOVER_PRIORITY), which the agent uses.
- */
+/** The agent preempts with TAKEOVER_PRIORITY, so the director's priority must be lower. */
 export function canBePreempted(instance: InstanceConfig, director: string): boolean {
   return (instance.speakers.find((speaker) => speaker.director === director)?.priority ?? 0) < TAKEOVER_PRIORITY;
 }

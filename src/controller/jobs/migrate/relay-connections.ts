@@ -100,10 +100,7 @@ function listRelayedListeners(config: Config, { from, instances }: Move): Relaye
   });
 }
 
-/**
- * Predicts which instances the migrated director preempts when its new daemon starts. Returns null if there are none,
- * or if both directors then run lvs-agent, which relays by itself.
- */
+/** null if the new daemon preempts nothing, or if both directors then run lvs-agent, which relays by itself. */
 export function findPreemption({ config, migration, host, others }: MigrationContext): Move | null {
   const getPriority = ({ speakers }: InstanceConfig, hostRun: HostRun): number =>
     speakers.find(({ director }) => director === getHostName(hostRun))?.priority ?? 0;

@@ -31,10 +31,7 @@ export type TrialResult =
   /** The trial itself did not work. */
   | { readonly outcome: 'unknown'; readonly problem: string };
 
-/**
- * Returns false for a command of the director that fails the preconditions of a plan, because something that it needs
- * is missing or because it must not run as root.
- */
+/** False if the command lacks something that it needs, or must not run as root. */
 export function canRunTrial(command: TrialCommand, facts: HostFacts): boolean {
   const described = describeCommands(command.name, command, [command.run]);
   return described.every((own) => findCommandProblems(own, facts).length === 0);

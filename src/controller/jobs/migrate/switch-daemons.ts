@@ -38,10 +38,7 @@ const POLL_MS = 300;
 const HOLD_OWNER = 'lvsctl migrate';
 /** Enough for a slow start. If lvsctl is killed, the director cannot replace a failed MASTER for the rest of it. */
 const HOLD_MS = 30_000;
-/**
- * How long to wait for the first health check results. It is long enough for the slowest check: one interval plus the
- * retries.
- */
+/** Enough for the slowest check: one interval plus the retries. */
 const FIRST_RESULTS_TIMEOUT_MS = 180_000;
 
 /** Installs the agent on the director but does not start it. The installation does not disturb a running keepalived. */

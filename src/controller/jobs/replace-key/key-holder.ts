@@ -16,7 +16,6 @@ export interface KeyHolder {
   /** null if the agent does not respond. It then reads the files when it starts. */
   readonly readState: (() => Promise<AgentState>) | null;
   readKeys(): Promise<{ readonly current: KeyFacts | null; readonly next: KeyFacts | null }>;
-  /** Adds a key beside the current one. */
   addNext(file: string): Promise<void>;
   /** Makes that key the only one. */
   activateNext(): Promise<void>;

@@ -53,10 +53,7 @@ function listHostNames({ directors, realservers }: Config): string[] {
   return [...new Set([...directors, ...realservers].map(({ name }) => name))];
 }
 
-/**
- * Copies the SSH settings, the inventory and `hostKeys` from the local topology. The cluster name is copied too, so
- * that a rollback neither renames a cluster nor changes another one.
- */
+/** Includes the cluster's name, so that a rollback neither renames a cluster nor changes another one. */
 function copyLocalKeys(stored: YamlTree, local: YamlTree, hostKeys: readonly string[]): YamlTree {
   const root = copyKeys(stored, local, ['cluster', 'ssh', 'inventory']);
   return mapEntries(root, (section, hosts) => {

@@ -14,7 +14,7 @@ import { type DirectorView, isRead } from '../../../model/status/director-view.t
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
-import { createAgentClient, createDialer } from '../../reach/agent-client/client.ts';
+import { AgentClient } from '../../reach/agent-client/client.ts';
 import { readDirector, toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { getSystem } from '../../system.ts';
@@ -106,9 +106,7 @@ async function collectHostEvidence(
   const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
   const [vitals, events] = await Promise.all([
     readDiagnostics(wanted, connection, vips),
-    facts.agent?.state
-      ? fetchRecentEvents(createAgentClient(wanted.host, createDialer(connection)))
-      : { value: [], unverified: [] },
+    facts.agent?.state ? fetchRecentEvents(new AgentClient(wanted.host, connection)) : { value: [], unverified: [] },
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
   const read = { facts, vitals: vitals.value, differences, events: events.value };
@@ -134,10 +132,7 @@ async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names'
   return Object.fromEntries(await Promise.all(found));
 }
 
-/**
- * Opens a test connection to the VIP and port of each TCP service. No request is sent, because the application protocol
- * is unknown.
- */
+/** No request is sent, because the application's protocol is unknown. */
 async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
   const listeners = services.flatMap(({ name, listen }) =>
     listen

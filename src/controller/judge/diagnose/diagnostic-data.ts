@@ -15,10 +15,7 @@ export interface HostEvidence {
   readonly host: string;
   readonly wanted: DesiredHost;
   readonly plan: HostPlan;
-  /**
-   * The data that was read from the host. null if the host could not be read, in which case `plan.failure` has the
-   * reason.
-   */
+  /** null if the host could not be read. `plan.failure` then has the reason. */
   readonly read: {
     readonly facts: HostFacts;
     readonly vitals: HostDiagnostics;

@@ -9,8 +9,7 @@ import { formatExportCommand } from '../../../model/config/unmanaged-realservers
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findHeldVip } from '../verify/path-finding.ts';
-import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
-import { toSubject } from './diagnostic-data.ts';
+import { type ClusterEvidence, type HostEvidence, toSubject } from './diagnostic-data.ts';
 
 export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
   return Object.entries(config.dns).flatMap(([name, wanted]) => {
@@ -31,7 +30,6 @@ function listReachableDirectors({ hosts }: ClusterEvidence): ReachableHost[] {
   return hosts.filter((host): host is ReachableHost => host.wanted.director !== null && host.read !== null);
 }
 
-/** Checks that each MASTER has the VIPs of its instance. */
 export function diagnoseMissingVips(evidence: ClusterEvidence): Finding[] {
   return listReachableDirectors(evidence).flatMap(({ host, read: { facts } }) =>
     (facts.agent?.state?.vrrp.instances ?? [])
@@ -147,10 +145,7 @@ function holdsAddress({ read }: HostEvidence, address: string): boolean {
   return findHeldVip(read?.facts.network.addresses ?? [], address as Address) !== undefined;
 }
 
-/**
- * The message text of the event that reports an IPVS change by another program. Events of release 0.1.0 have no code,
- * so they can be identified only by this text.
- */
+/** An event of release 0.1.0 has no code, so only this text identifies it. */
 const LEGACY_EXTERNAL_CHANGE_TEXT = 'something else has changed the table';
 
 function isExternalChange({ kind, code, message }: AgentEvent): boolean {

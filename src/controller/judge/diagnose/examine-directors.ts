@@ -20,7 +20,6 @@ import { diagnoseVitals } from './vital-rules.ts';
 
 const TIMEOUT_MS = 20_000;
 
-/** Verifies the cluster, and examines all its directors. */
 export async function surveyCluster(access: ClusterAccess, options?: VerificationOptions): Promise<Verification> {
   const { findings, views } = await verifyCluster(access, options);
   const read = views.filter(isRead).map(({ director }) => director);

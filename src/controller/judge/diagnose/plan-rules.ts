@@ -1,14 +1,14 @@
 /** Diagnostic rules for what a plan finds on each host. Does no I/O. */
 
 import { createFinding, type Finding, nameHost } from '../../../model/finding.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
 import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { OperationDiff } from '../../host/operations/host-changes.ts';
 import type { Change } from '../../host/operations/host-operation-interface.ts';
 import { describeDriftedSysctls } from '../../host/operations/sysctl-conflicts.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
-import type { ClusterEvidence, HostEvidence } from './diagnostic-data.ts';
-import { toSubject } from './diagnostic-data.ts';
+import { type ClusterEvidence, type HostEvidence, toSubject } from './diagnostic-data.ts';
 
 export function diagnosePlans({ hosts }: ClusterEvidence): Finding[] {
   return hosts.flatMap((host) => [...diagnosePlan(host), ...diagnoseDrift(host)]);
@@ -37,16 +37,10 @@ function toSshCommand(host: string, line: string): string {
 
 const REMARK = '   # ';
 
-/**
- * The kinds of host settings that affect clients immediately if they differ from the topology. Differences in other
- * settings can wait for the next apply.
- */
+/** A difference in these affects clients at once. Others can wait for the next apply. */
 const CLIENT_VISIBLE_OPERATIONS = new Set(['VIPs', 'sysctls', 'tunnels', 'return route', 'segment size']);
 
-/**
- * Reports the settings of a host that differ from the topology. The suggested commands are those that `lvsctl apply`
- * would run.
- */
+/** The suggested commands are those that `lvsctl apply` would run. */
 function diagnoseDrift(own: HostEvidence): Finding[] {
   const { host, wanted, read } = own;
   const isRealserver = wanted.director === null;
@@ -56,14 +50,13 @@ function diagnoseDrift(own: HostEvidence): Finding[] {
     const isClientVisible = isRealserver && CLIENT_VISIBLE_OPERATIONS.has(difference.name);
     // If the agent is stopped, the last change to its units starts it.
     const agentStart = isAgentStopped && difference.changes.findLast(({ code }) => code === 'agent-unit');
-    const first = difference.changes
-      .slice(0, 3)
-      .map((change) => (change === agentStart ? 'lvs-agent is not running' : describeChange(change)));
-    const more = difference.changes.length > 3 ? ` and ${difference.changes.length - 3} more` : '';
+    const changes = difference.changes.map((change) =>
+      change === agentStart ? 'lvs-agent is not running' : describeChange(change),
+    );
     const isDrift = difference.name === 'sysctls' && driftedSysctls.length > 0;
     const message = isDrift
       ? `${host}: ${driftedSysctls.join(' ')}`
-      : `${host} differs from the topology: ${first.join(', ')}${more}`;
+      : `${host} differs from the topology: ${listFirst(changes)}`;
     const fixes = isClientVisible
       ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # makes the fix survive a reboot`]
       : ['lvsctl apply'];

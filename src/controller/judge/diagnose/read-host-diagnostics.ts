@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import type { Address } from '../../../model/address.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
-import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
+import type { AgentEvent } from '../../../model/status/event.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
@@ -22,7 +22,6 @@ export interface HostReading<Value> {
   readonly unverified: readonly Finding[];
 }
 
-/** The folders in which the agent stores its state. */
 const AGENT_FOLDERS = [AGENT_PATHS.config, AGENT_PATHS.controlSocket].map((path) => posix.dirname(path));
 
 /** @param vips - the addresses whose MAC addresses are looked up */
@@ -60,25 +59,16 @@ export async function readDiagnostics(
 }
 
 export async function fetchRecentEvents(
-  client: Pick<AgentClient, 'director' | 'stream'>,
-  signal: AbortSignal = getSystem().abortAfter(TIMEOUT_MS),
+  client: Pick<AgentClient, 'director' | 'storedEvents'>,
 ): Promise<HostReading<AgentEvent[]>> {
-  const events: AgentEvent[] = [];
-  let cause: string | null = null;
+  const { director } = client;
   try {
-    for await (const line of client.stream('/v1/events', { signal })) {
-      const event = agentEvent.safeParse(line);
-      if (event.success) events.push(event.data);
-    }
+    const events = await client.storedEvents(TIMEOUT_MS);
+    const oldest = Math.max(events.at(-1)?.at ?? 0, getSystem().wall()) - RECENT_MS;
+    return { value: events.filter(({ at }) => at >= oldest), unverified: [] };
   } catch (error) {
-    cause = describeError(error);
+    const message = `cannot check whether another program changed the IPVS table on ${director}: ${describeError(error).replace(`${director}: `, '')}`;
+    const hint = `on ${director}: journalctl -u lvs-agent -n 50`;
+    return { value: [], unverified: [createFinding('host.events_not_read', { director }, message, [hint])] };
   }
-  // An aborted stream ends without an error.
-  if (signal.aborted) cause = `its agent did not send its events within ${TIMEOUT_MS / 1000} s`;
-  const oldest = Math.max(events.at(-1)?.at ?? 0, getSystem().wall()) - RECENT_MS;
-  const value = events.filter(({ at }) => at >= oldest);
-  if (cause === null) return { value, unverified: [] };
-  const message = `cannot check whether another program changed the IPVS table on ${client.director}: ${cause}`;
-  const hint = `on ${client.director}: journalctl -u lvs-agent -n 50`;
-  return { value, unverified: [createFinding('host.events_not_read', { director: client.director }, message, [hint])] };
 }

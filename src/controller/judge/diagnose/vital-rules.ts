@@ -66,7 +66,6 @@ function* diagnoseHost(own: ReadHost, { sync }: Config): Generator<Finding> {
     );
 }
 
-/** Checks that all hosts on a network have the same MTU. */
 function diagnoseMtu(hosts: readonly ReadHost[]): Finding[] {
   const found = hosts.flatMap((own) =>
     (own.read?.facts.network.addresses ?? [])

@@ -33,10 +33,7 @@ export function addAppliedEntry(
   return history.map((entry) => (entry === known ? updated : entry));
 }
 
-/**
- * Returns the changes that give a director the newest entries of the history. An unreadable file is neither replaced
- * nor removed.
- */
+/** An unreadable file is neither replaced nor removed. */
 export function planHistoryUpdate(
   history: readonly HistoryEntry[],
   { running, entries, unreadable }: DirectorRecords<HistoryEntry>,

@@ -2,10 +2,7 @@
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import type { ClusterContext } from './plan.ts';
 
-/**
- * The shared key with which the directors' agents authenticate the state that they exchange. During planning, only the
- * key's fingerprint is known.
- */
+/** The peer sync key. A plan knows only its fingerprint. */
 export type ExchangeKey = ClusterContext['exchange'];
 
 /**

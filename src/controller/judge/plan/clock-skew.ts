@@ -17,17 +17,11 @@ interface ClockSample {
   /** Lower bound of how far the host's clock is ahead of the local clock. `maxOffsetMs` is the upper bound. */
   readonly minOffsetMs: number;
   readonly maxOffsetMs: number;
-  /**
-   * How far the timestamp in a message may differ from the receiver's clock, in ms. The map has one entry for peer sync
-   * and one for each VRRP instance that uses HMAC. The keys name these messages.
-   */
+  /** How far a timestamp may be off, in ms, for peer sync and each instance with HMAC. The keys name them. */
   readonly windows: ReadonlyMap<string, number>;
 }
 
-/**
- * Returns one message for each director whose clock differs too much from the clock of another director. Each director
- * is compared with the directors that precede it in the topology.
- */
+/** Each director is compared with those before it in the topology. */
 export function findClockSkewProblems(snapshots: readonly HostSnapshot[]): ReadonlyMap<string, Finding> {
   const samples = snapshots.flatMap(toClockSample);
   const problems = new Map<string, Finding>();

@@ -8,6 +8,7 @@ import type { Config } from '../../../model/config/config.ts';
 import { describeConfig } from '../../../model/config/describe/describe-config.ts';
 import { describeListener } from '../../../model/config/describe/describe-service.ts';
 import { isSettings, type Setting } from '../../../model/config/describe/setting.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
 import { serializeService } from '../../host/desired/agent-config.ts';
 import { createRedactor } from '../../reach/records/find-secrets.ts';
 import { applyRenames, findRenames } from './renames.ts';
@@ -207,6 +208,5 @@ function summarizeEntry(section: string, name: string, config: Config): string |
 const MAX_LISTED = 8;
 
 function formatList(items: readonly string[]): string {
-  const more = items.length - MAX_LISTED;
-  return `${items.slice(0, MAX_LISTED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return listFirst(items, MAX_LISTED);
 }

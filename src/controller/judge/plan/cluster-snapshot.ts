@@ -28,7 +28,6 @@ export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & {
   readonly past?: ClusterPast;
 };
 
-/** Returns the states of all directors of the topology whose agent responded. */
 export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
   return readings.flatMap((snapshot) =>
     'facts' in snapshot && !snapshot.target.wanted.wasDirector ? (snapshot.facts.agent?.state ?? []) : [],

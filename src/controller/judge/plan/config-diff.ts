@@ -36,10 +36,7 @@ function parseSettings(file: string): string[] {
   }
 }
 
-/**
- * Flattens a configuration into lines such as `services.http.scheduler: "wrr"`. A list entry is identified by its name,
- * or by its index if it has no name.
- */
+/** Gives lines such as `services.http.scheduler: "wrr"`. A list entry has its name, or else its index. */
 function flattenSettings(value: unknown, path: string): string[] {
   if (isSecret(value)) return [`${path}: ***`];
   if (path === 'alerts.webhook.url') return [`${path}: ${maskUrl(String(value))}`];

@@ -66,10 +66,7 @@ function omitSpeakers(parameters: VrrpParameters, names: readonly string[]): Vrr
   return { ...parameters, speakers: Object.fromEntries(speakers) };
 }
 
-/**
- * Lists the VRRP changes that would break communication with a director that runs keepalived. A new HMAC key for
- * signing advertisements is such a change, because only agents can switch keys gradually.
- */
+/** A new HMAC key is such a change too, because only agents can switch keys gradually. */
 function findKeepalivedConflicts(before: VrrpParameters, after: VrrpParameters): string[] {
   const known = Object.entries(before.speakers).map(
     ([name, source]) => [name, after.speakers[name] ?? source] as const,
@@ -129,10 +126,7 @@ export function listPinProblems(pins: readonly Pin[]): Finding[] {
   });
 }
 
-/**
- * Returns the VRRP parameters of the running instances that share a VIP with the `wanted` instance. Older agents report
- * only some of the parameters.
- */
+/** Those of the instances that share a VIP with `wanted`. An older agent reports only some of them. */
 function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpParameters[] {
   return findInstancesSharingVips(facts, wanted).map(({ speech, vrid, version, advertIntervalMs }) => {
     const fallback = { ...wanted.speech, vrid, version, advertIntervalMs: version === 2 ? advertIntervalMs : null };
@@ -140,7 +134,6 @@ function getRunningParameters(facts: HostFacts, wanted: DesiredInstance): VrrpPa
   });
 }
 
-/** Returns the running instances that share a VIP with the wanted one, regardless of name. */
 export function findInstancesSharingVips({ agent }: HostFacts, wanted: DesiredInstance): RunningInstance[] {
   const instances = agent?.state?.vrrp.instances ?? agent?.unreadable?.instances ?? [];
   return instances.filter((instance) => sharesRouterId(instance, wanted));

@@ -57,10 +57,7 @@ export interface HostPlan {
 
 export type FirewallMode = 'manage' | 'check' | 'ignore';
 
-/**
- * Planning inputs that are the same for all hosts. `releases` maps each CPU architecture to its agent release, or to
- * the reason why no release is available.
- */
+/** The same for all hosts. For each architecture, `releases` has the release or why there is none. */
 export interface ClusterContext {
   readonly digest: OperationContext['digest'];
   readonly configHash: string;
@@ -232,10 +229,7 @@ export function chooseGeneration(
   return areAllKnown ? newest + 1 : Math.max(newest + 1, nowSeconds);
 }
 
-/**
- * Whether the generation number of a director's configuration is known. It is known if the director's agent responds or
- * was never installed.
- */
+/** It is known if the agent responds, or was never installed. */
 export function hasKnownGeneration(snapshot: HostSnapshot): boolean {
   if (!('facts' in snapshot) || snapshot.target.wanted.director === null) return false;
   const { agent } = snapshot.facts;

@@ -34,10 +34,7 @@ export function listMembers({ directors, realservers }: Config): ClusterMember[]
   ];
 }
 
-/**
- * Returns the members of the topology that are the same machine as a former host. A machine keeps its name or one of
- * its addresses, so a renamed host is not a removed one.
- */
+/** A machine keeps its name or one of its addresses, so a renamed host is not a removed one. */
 export function findSameMachine(
   members: readonly ClusterMember[],
   { name, addresses }: Pick<ClusterMember, 'name' | 'addresses'>,
@@ -72,7 +69,6 @@ export function findRemovedHosts(
   return keepFirstOfEachName(valid.filter((host) => !isStillMember(members, host) && !unmanaged.includes(host.name)));
 }
 
-/** Returns the hosts that any of the directors lists as removed. */
 export function readRemovedHosts(directors: readonly HostFacts[]): RemovedHostRecord[] {
   const lines = directors.flatMap(({ files }) => files[MANAGED_PATHS.removedHosts]?.content.split('\n') ?? []);
   return keepFirstOfEachName(lines.flatMap(parseRecord));

@@ -11,7 +11,6 @@ import { type ClusterMember, findRemovedHosts, listMembers, type RemovedHostReco
 
 export interface RemovedHost extends RemovedHostRecord {
   readonly target: Target;
-  /** The command line that cleans up the host. */
   readonly command: string;
   /** Whether the configuration of a director still contains the host. */
   readonly isConfigured: boolean;
@@ -62,7 +61,6 @@ export function planRemovedHosts(
   return { hosts, members: listMembers(topology) };
 }
 
-/** Returns the plan entries for the hosts that the next apply cleans up. */
 export function listCleanUpChanges(removed: RemovedHosts | undefined): Change[] {
   return (removed?.hosts ?? [])
     .filter(({ isLeftOver }) => !isLeftOver)

@@ -20,10 +20,7 @@ const savedPlan = z.strictObject({
   inventory: z.union([z.string(), z.array(z.string())]).nullable(),
   limit: z.string().nullable(),
   service: z.string().nullable(),
-  /**
-   * When the plan was computed, in Unix seconds. If a director is unreachable, this time becomes the version number of
-   * the configuration. The apply must use the same time to get the same plan.
-   */
+  /** In Unix seconds. It becomes the generation if a director is unreachable, so the apply must reuse it. */
   nowSeconds: z.int(),
   /** A salted, deliberately slow hash of the configuration including its secrets. */
   seal: z.strictObject({ salt: z.string().regex(/^[0-9a-f]{32}$/), hash: z.string().regex(/^[0-9a-f]{64}$/) }),
@@ -39,10 +36,7 @@ const savedPlan = z.strictObject({
 
 export type SavedPlan = z.infer<typeof savedPlan>;
 
-/**
- * Whether a text looks like a saved plan rather than a topology. The test looks for the key `lvsctl`, which a topology
- * never has.
- */
+/** A topology never has the key `lvsctl`. */
 export function isSavedPlan(text: string): boolean {
   return /^\s*\{/.test(text) && /"lvsctl"\s*:\s*"plan"/.test(text);
 }
@@ -72,9 +66,7 @@ function withoutSecrets(_key: string, value: unknown): unknown {
   return typeof value === 'object' && value !== null && 'secret' in value ? '***' : value;
 }
 
-/**
- * Describes how the current plan differs from the saved one, with one message per host. Empty if they are identical.
- */
+/** One message for each host whose plan differs from the saved one. */
 export function describePlanDrift(before: SavedPlan['hosts'], now: SavedPlan['hosts']): string[] {
   const names = [...new Set([...before, ...now].map(({ host }) => host))];
   return names.flatMap((name) => {

@@ -51,10 +51,7 @@ function indexEntries(list: readonly Setting[], getName: (entry: Settings) => st
 
 const HIDDEN = '***';
 
-/**
- * Formats the value at `path` on one line. Plans end up in CI logs, so HTTP header values, the data that a TCP check
- * sends and the path of the webhook URL are hidden like secrets. They often contain tokens.
- */
+/** Plans end up in CI logs, so headers, the data of TCP checks and the webhook's path are hidden like secrets. */
 export function formatSetting(setting: Setting, path: readonly string[]): string {
   return formatFlow(toYamlTree(hideTokens(setting, path))).replaceAll(`"${HIDDEN}"`, HIDDEN);
 }

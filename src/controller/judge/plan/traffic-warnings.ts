@@ -58,10 +58,7 @@ function listInstanceVips({ vips, extraVips }: InstanceConfig): InstanceConfig['
   return [...vips, ...extraVips];
 }
 
-/**
- * Returns the warnings for one service. Each address and port is checked separately, because it may move to another
- * service.
- */
+/** Each address and port is checked by itself, because it may move to another service. */
 function warnOfService(old: ServiceConfig, findSuccessor: SuccessorLookup, vips: ReadonlySet<Address>): string[] {
   const successors = Map.groupBy(old.listen.length === 0 ? [null] : old.listen, (listener) =>
     findSuccessor(old, listener),

@@ -7,8 +7,7 @@ import { parseClientNetwork } from '../../../model/config/client-network.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { isRead, listReadStates } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead, listReadStates } from '../../../model/status/director-view.ts';
 
 export function verifyBlocks(config: Config, views: readonly DirectorView[]): Finding[] {
   const all = collectBlocks(listReadStates(views));

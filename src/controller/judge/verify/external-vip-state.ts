@@ -6,8 +6,7 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState } from '../../../model/status/director-view.ts';
 import {
   findExternalVipHolders,
   findExternalVipInterface,
@@ -32,7 +31,6 @@ export function verifyExternalVips(config: Config, views: readonly DirectorView[
   });
 }
 
-/** Lists the addresses that a director has, as far as the configuration and its agent tell. */
 export function listServedAddresses({ directors }: Config, state: AgentState): string[] {
   return [
     ...state.vrrp.instances.flatMap((instance) => (instance.state === 'MASTER' ? instance.vips : [])),

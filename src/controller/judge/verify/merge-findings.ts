@@ -60,7 +60,13 @@ function isWorse(a: Finding, b: Finding): boolean {
   return SEVERITIES.indexOf(a.severity) < SEVERITIES.indexOf(b.severity);
 }
 
-/** A cause takes over the severity of a worse consequence, and the fix if it has none. */
+function absorb(cause: Finding, other: Finding): void {
+  if (isWorse(other, cause)) cause.severity = other.severity;
+  if (cause.hints.length === 0) cause.hints = other.hints;
+  // This one says more than the failed check does.
+  if (other.code === 'path.not_listening') cause.message += `; ${other.message}`;
+}
+
 function hideConsequences(findings: readonly Finding[]): Finding[] {
   const copies = findings.map((finding) => ({ ...finding }));
   const byCode = Map.groupBy(copies, ({ code }) => code);
@@ -71,8 +77,7 @@ function hideConsequences(findings: readonly Finding[]): Finding[] {
       const cause = causes.get(toOtherKey(other));
       if (cause === undefined) continue;
       hidden.add(other);
-      if (isWorse(other, cause)) cause.severity = other.severity;
-      if (cause.hints.length === 0) cause.hints = other.hints;
+      absorb(cause, other);
     }
   }
   return copies.filter((finding) => !hidden.has(finding));

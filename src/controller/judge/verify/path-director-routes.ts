@@ -116,10 +116,7 @@ export function isForwarding({ ipv4Forwarding, forwardsIpv6 }: RoutingFacts, cli
   return getFamily(client) === 4 ? ipv4Forwarding.includes(device) : forwardsIpv6;
 }
 
-/**
- * Judges a director that has no route to clients on other networks. A cluster with only local clients needs no default
- * route, so the routes of the other directors are used to decide whether one is expected.
- */
+/** Local clients need no default route, so the other directors' routes tell whether one is expected. */
 async function judgeMissingRoute(
   { director, config, hosts }: PathContext,
   { service, client, routing }: DirectorPath,

@@ -7,6 +7,7 @@ import type { DestinationConfig, ServiceConfig } from '../../../model/config/vir
 import { formatDestinationLabel, getDestinationLabel } from '../../../model/destination-label.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { FindingCode } from '../../../model/finding-table.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
@@ -80,12 +81,8 @@ export function findAddressOnLink(addresses: readonly HostAddress[], address: Ad
   );
 }
 
-/** Formats a list of names for a message: `web1, web2, web3 and 4 more`. */
 export function formatNames(names: readonly string[]): string {
-  const distinct = [...new Set(names)];
-  return distinct.length > 3
-    ? `${distinct.slice(0, 3).join(', ')} and ${distinct.length - 3} more`
-    : distinct.join(', ');
+  return listFirst([...new Set(names)]);
 }
 
 export function describeError(error: unknown): string {
@@ -101,6 +98,5 @@ const MAX_NAMES_SHOWN = 4;
 
 /** Returns `a and b`, or `a, b, c, d and 60 more`. */
 export function formatInstanceNames(names: readonly string[]): string {
-  if (names.length <= MAX_NAMES_SHOWN) return names.join(' and ');
-  return `${names.slice(0, MAX_NAMES_SHOWN).join(', ')} and ${names.length - MAX_NAMES_SHOWN} more`;
+  return listFirst(names, MAX_NAMES_SHOWN, names.length <= MAX_NAMES_SHOWN ? ' and ' : ', ');
 }

@@ -6,8 +6,7 @@ import { AGENT_STEP, buildAgentRequest } from '../../host/operations/agent-servi
 import { parseAgentError } from '../../reach/agent-error.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { describeError } from './path-finding.ts';
-import type { ProbeResult } from './path-probe-rules.ts';
-import { listUnsentProbes, type ProbeOutcome } from './path-probe-rules.ts';
+import { listUnsentProbes, type ProbeOutcome, type ProbeResult } from './path-probe-rules.ts';
 
 /** The agent stops its probes after 20 s, and their repeats after 20 s more. */
 const PROBE_SECONDS = 85;

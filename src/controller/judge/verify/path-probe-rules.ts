@@ -117,10 +117,7 @@ async function judgeProbe(
   ];
 }
 
-/**
- * Reports a realserver fault only if it is certain without a failed probe. A RIP that is missing on the host is not
- * such a fault, because the address may be forwarded to the host.
- */
+/** Only a fault that is certain without a probe. A missing RIP is none, because it may be forwarded. */
 function describeProvenFault(
   fault: RealserverFault | undefined,
   subject: Pick<PathProblem, 'service' | 'realserver' | 'severity'>,

@@ -11,7 +11,6 @@ export interface RealserverPath {
   readonly service: ServiceConfig;
   readonly destination: DestinationConfig;
   readonly vip: Address;
-  /** The source address of the request, as the realserver sees it. */
   readonly client: Address;
   /** The source address of the answer: the VIP, or with NAT the RIP. */
   readonly source: Address;

@@ -62,10 +62,7 @@ function confirmByTraffic(problem: PathProblem, all: readonly PathProblem[]): Pa
   return isConfirmed ? { ...problem, severity: 'failure' } : problem;
 }
 
-/**
- * Reports what is known about the services whose packets another program marks. A probe carries a mark of its own, so
- * it does not test that program's rules.
- */
+/** A probe carries its own mark, so it does not test the rules of the program that marks the packets. */
 async function judgeExternalMarks({ director, services, hosts }: PathContext): Promise<PathProblem[]> {
   const external = services.filter(({ externalMark }) => externalMark !== undefined);
   if (external.length === 0) return [];

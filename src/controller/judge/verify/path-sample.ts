@@ -60,7 +60,6 @@ export interface ChangedHosts {
   readonly withSysctls: ReadonlySet<string>;
 }
 
-/** Returns the test for the paths that an apply can affect. */
 export function findAffectedPaths(before: Config, after: Config, hosts: ChangedHosts): IsAffected {
   const hasDirectorSysctls = after.directors.some(({ name }) => hosts.withSysctls.has(name));
   if (hasDirectorSysctls || describeSharedSettings(before) !== describeSharedSettings(after)) return () => true;

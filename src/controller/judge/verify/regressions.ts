@@ -209,10 +209,7 @@ function isFaultOfNewService(service: ServiceConfig, finding: Finding): boolean 
   return !showsMissingApplication(finding) || checksEveryListener(service);
 }
 
-/**
- * Returns the directors whose baseline results are used for comparison, preferably the director itself. With
- * `only_when_master`, only the MASTER has results for the service.
- */
+/** The director itself is preferred. With `only_when_master`, only the MASTER has results. */
 function findReferenceDirectors({ directors, views }: Baseline, director: string, service: string): string[] {
   const active = directors.filter((name) => !findReadState(views, name)?.waiting?.includes(service));
   return active.includes(director) ? [director] : active;

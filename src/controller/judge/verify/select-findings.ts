@@ -15,10 +15,7 @@ export function listAlarms(findings: readonly Finding[], views: readonly Directo
     .map(formatMerged);
 }
 
-/**
- * Returns why a director could not serve its VIPs as MASTER, or null if it could. The health of realservers does not
- * count, because the director is not its cause.
- */
+/** null if it could serve as MASTER. The health of realservers does not count, as it is not their cause. */
 export function findDirectorProblem(config: Config, views: readonly DirectorView[], director: string): string | null {
   const own = config.instances.filter(({ speakers }) => speakers.some((speaker) => speaker.director === director));
   const problems = verifyState(config, views).filter((finding) => {

@@ -54,7 +54,6 @@ function verifyKeys(director: string, service: ServiceConfig, state: AgentState)
 const FAIL_OPEN_NOTE = '; traffic is still sent to them (fail_open)';
 const SORRY_NOTE = '; clients get the sorry server';
 
-/** What an agent reports about one service. */
 interface ServiceReport {
   readonly entries: readonly ServiceState[];
   readonly checks: readonly CheckState[];

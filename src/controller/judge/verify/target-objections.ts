@@ -12,10 +12,7 @@ interface Move {
   readonly to: string;
 }
 
-/**
- * Returns the failures of the failover target in the services that move to it. A service is left out if the current
- * MASTER serves it equally badly or worse.
- */
+/** Only the services that move count, and not one that the MASTER serves as badly or worse. */
 export function findTargetObjections(config: Config, move: Move, verification: Verification): Finding[] {
   const failures = verification.findings.filter((finding) => grade(finding, 'takeover') === 'stop');
   const objections = listMovingServices(config, move).flatMap((service) => {

@@ -6,8 +6,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { type Finding, grade, hasCode, type VerificationReport } from '../../../model/finding.ts';
 import { formatCount } from '../../../model/input-limits.ts';
-import type { DirectorView, UnreadDirector } from '../../../model/status/director-view.ts';
-import { isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, isRead, type UnreadDirector } from '../../../model/status/director-view.ts';
 import { createDirectorAgent, runNewChecks } from '../../reach/director-agent.ts';
 import { toHostFailure } from '../../reach/host-failure.ts';
 import { orLate, type PollClock, pollUntil, SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
@@ -142,7 +141,6 @@ function findUnsettledChecks(views: readonly DirectorView[], director: string | 
 /** The reads that have had no answer in time. Another read of that director would only wait behind them. */
 const lateReads = new WeakSet<Connection>();
 
-/** Reads the state of every director in the configuration. */
 export function readDirectors(access: ClusterAccess, patienceMs = PATIENCE_MS): Promise<DirectorView[]> {
   const { config, connections, signal, awaited } = access;
   const isAwaited = (director: string): boolean => awaited?.includes(director) ?? true;

@@ -6,7 +6,6 @@ import type { ApplyPhase } from '../../jobs/apply/phases.ts';
 import type { TimeoutAction } from '../../steps/drain/drain-plan.ts';
 import type { ModuleResult } from './module-result.ts';
 
-/** The module result of each host, keyed by host name. */
 export type ResultsByHost = ReadonlyMap<string, ModuleResult>;
 
 interface CheckModeOption {

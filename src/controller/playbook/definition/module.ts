@@ -137,7 +137,6 @@ export interface ControllerContext extends TaskContext {
   readonly verbosity: number;
   /** Evaluates a condition in the same way as `when`. @throws TemplateError */
   readonly isTrue: (condition: string) => boolean;
-  /** Prompts the operator for input. */
   readonly promptOperator: (question: string, isPrivate: boolean) => Promise<string | null>;
   /** Sleeps for the given time. The promise is rejected early if the run is aborted. */
   readonly pause: (ms: number) => Promise<void>;
@@ -159,7 +158,6 @@ export interface ClusterContext extends TaskContext {
 
 export interface ClusterModule<Table extends ArgumentTable = ArgumentTable> extends ModuleDeclaration<Table> {
   readonly kind: 'cluster';
-  /** Runs the module and returns one result per host. */
   readonly run: (args: ArgumentValues<Table>, context: ClusterContext) => Promise<ReadonlyMap<string, ModuleResult>>;
 }
 

@@ -20,13 +20,11 @@ export function quoteExpanding(text: string, quote = (part: string): ShellText =
   return { shell: home + quoted.join('') || "''" };
 }
 
-/** Quotes a remote path as one shell word that is an absolute path. */
 export function quoteHostPath(path: string): ShellText {
   if (path.startsWith('/')) return quoteExpanding(path);
   return /^[~$]/.test(path) ? sh`"$(to_absolute ${quoteExpanding(path)})"` : sh`"$PWD"/${quoteExpanding(path)}`;
 }
 
-/** Returns a command that prints a local file or a string. */
 export function printContent(source: LocalFile | string): ShellText {
   if (typeof source === 'string') return sh`printf %s ${source}`;
   return source.text === null ? sh`printf %s ${source.base64} | base64 -d` : sh`printf %s ${source.text}`;

@@ -205,7 +205,6 @@ export class ExpressionParser {
     return { kind: 'value', value, offset };
   }
 
-  /** Parses one or more adjacent string literals and concatenates them. */
   #strings(): Expression {
     const { offset } = this.next;
     let value = '';

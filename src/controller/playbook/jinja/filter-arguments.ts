@@ -6,7 +6,6 @@ import type { Dict } from '../../../model/config/parser/ansible-values.ts';
 import { TemplateError } from './template-error.ts';
 import { spendCharacters, spendItems, spendSteps } from './work-limits.ts';
 
-/** The positional and keyword arguments of a call. */
 export interface CallArguments {
   readonly args: readonly unknown[];
   readonly named: Dict;

@@ -18,7 +18,6 @@ import { REGEX_FILTERS } from './regex-filters.ts';
 import { TEXT_FILTERS } from './string-filters.ts';
 import { TemplateError } from './template-error.ts';
 
-/** Applies the filter or the test that has the given name. */
 export function applyByName(kind: 'filter' | 'test', name: string, value: unknown, call: CallArguments): unknown {
   const builtin = findBuiltin(kind === 'filter' ? FILTERS : TESTS, name.replace('ansible.builtin.', ''));
   if (builtin === undefined) throw new TemplateError(`unknown ${kind} '${name}'`);

@@ -111,7 +111,6 @@ export function repr(value: unknown): string {
   return `{${joinText(pairs, ', ')}}`;
 }
 
-/** Describes a value for an error message. */
 export function describeValue(value: unknown): string {
   const text = repr(value);
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;

@@ -1,8 +1,8 @@
 /** The `command` module runs a program without a shell. It expands `~` and `$NAME` in each word. */
 
+import { splitCommandLine } from '../../../model/split-command-line.ts';
 import { joinShellLines, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
-import { splitCommandLine } from '../definition/split-command-line.ts';
 import { changeDirectory, EXIT_IN_CHECK_MODE, skipIfDone, toCommandResult } from '../host-scripts/run-command.ts';
 import { quoteExpanding } from '../host-scripts/write-file.ts';
 

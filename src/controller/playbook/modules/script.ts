@@ -1,7 +1,8 @@
 /** The `script` module uploads a local script, runs it on the host and deletes it. */
+
+import { splitCommandLine } from '../../../model/split-command-line.ts';
 import { joinShellLines, type ShellText, sh } from '../../transport/shell/sh-template.ts';
 import { defineHostModule } from '../definition/module.ts';
-import { splitCommandLine } from '../definition/split-command-line.ts';
 import { changeDirectory, EXIT_IN_CHECK_MODE, skipIfDone, toCommandResult } from '../host-scripts/run-command.ts';
 import { printContent } from '../host-scripts/write-file.ts';
 

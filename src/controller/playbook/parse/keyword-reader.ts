@@ -64,7 +64,6 @@ export class KeywordReader {
     return undefined;
   }
 
-  /** Reads the name of a variable. */
   variableName(key: string): string | null {
     const name = this.text(key);
     if (name !== null && !VARIABLE_NAME.test(name))

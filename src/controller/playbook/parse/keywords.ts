@@ -110,7 +110,6 @@ const UNSUPPORTED_MODULES: Readonly<Record<string, readonly string[]>> = {
   'use vars_files': ['include_vars'],
 };
 
-/** The hint for each unsupported keyword or module. */
 export const UNSUPPORTED_HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     Object.entries(UNSUPPORTED_MODULES).flatMap(([hint, names]) => names.map((name) => [name, hint])),

@@ -41,7 +41,6 @@ export interface ParseContext {
   readonly texts: string[];
   /** The files that were parsed, by path. A file can be included many times. */
   readonly documents: Map<string, ReturnType<typeof parseYamlDocument>>;
-  /** The file of the play that is being parsed. */
   playFile: string;
   characters: number;
   tasks: number;

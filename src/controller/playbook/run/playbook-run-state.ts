@@ -18,7 +18,6 @@ export interface PlayOptions {
   readonly tags: readonly string[] | null;
   readonly skipTags: readonly string[];
   readonly emit: (event: PlayEvent) => void;
-  /** The signal that aborts the run immediately. */
   readonly signal: AbortSignal;
   /** Returns true after a graceful stop was requested. No new task starts after that. */
   readonly stopping: () => boolean;

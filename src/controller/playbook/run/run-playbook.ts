@@ -43,7 +43,6 @@ export interface PlaybookOutcome {
 }
 
 export interface PlaybookHosts {
-  /** All known hosts. */
   readonly hosts: readonly PlayHost[];
   /** The hosts of each group, if the groups have their own order or may be empty. */
   readonly groups?: Groups;

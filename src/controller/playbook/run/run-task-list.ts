@@ -156,7 +156,6 @@ function selectRunners(playBatch: PlayBatch, hosts: readonly HostState[], includ
     : hosts;
 }
 
-/** Returns the files to include for this host, one per loop item. */
 function resolveIncludedFiles(playBatch: PlayBatch, state: HostState, include: Include): IncludedFile[] {
   const { settings, loop, files } = include;
   const resolveFile = (loopVars: Variables): IncludedFile[] => {

@@ -7,7 +7,6 @@ import type { Scope } from '../jinja/evaluate.ts';
 import { evaluateFlag } from '../jinja/template.ts';
 import { TemplateError } from '../jinja/template-error.ts';
 
-/** An error that fails the current task on one host. */
 export class TaskError extends Error {}
 
 export function withPosition({ file, line, column }: SourcePosition, message: string): string {

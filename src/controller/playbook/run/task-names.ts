@@ -44,7 +44,6 @@ export function listHandlers(items: readonly PlayItem[]): Task[] {
   );
 }
 
-/** Returns the names by which a task can notify the handler. */
 export function listHandlerNames(playBatch: PlayBatch, state: HostState, handler: Task): string[] {
   return [
     hasTemplatedName(handler) ? resolveTaskName(playBatch, state, handler) : getWrittenName(handler),

@@ -56,7 +56,6 @@ function addOutputLines(result: ModuleResult): ModuleResult {
   };
 }
 
-/** Combines the results of a loop's items into the result of the task. */
 export function combineLoopResults(
   task: Task,
   results: readonly (readonly [Invocation, ModuleResult])[],

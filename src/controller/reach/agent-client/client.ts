@@ -1,145 +1,144 @@
-/** HTTP/1.1 client for one agent. Requests travel over a stream that is connected to the agent's control socket. */
+/**
+ * Talks HTTP/1.1 to an agent, with one SSH channel for each request. It is for streams and long requests, which would
+ * block the shell that director-agent.ts uses. Every method can throw HostError or an SSH transport error.
+ */
 
-import type { IncomingMessage } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { INPUT_LIMITS } from '../../../model/input-limits.ts';
-import { type AgentState, agentState } from '../../../model/status/agent-state.ts';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { type AgentEvent, agentEvent } from '../../../model/status/event.ts';
+import { applyStreamLine } from '../../../model/status/state-stream.ts';
 import { getSystem } from '../../system.ts';
-import { AgentFailure, type AgentFailureReason } from './agent-failure.ts';
-import { readBody, sendRequest, toAgentFailure } from './http-request.ts';
+import type { Connection } from '../../transport/ssh/connection.ts';
+import { HostError } from '../host-failure.ts';
+import { invalidResponse, noResponse, rejection, toAgentFailure } from './agent-failure.ts';
 import { splitLines } from './ndjson.ts';
 
-export interface RequestOptions {
-  readonly signal?: AbortSignal;
-  /** Timeout for the whole request, including the response body. @default 15000 */
-  readonly timeoutMs?: number;
-}
+/** This program connects its stdin and stdout to the socket. It is C, because Node needs a second on a small host. */
+const BRIDGE = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
+const TIMEOUT_MS = 15_000;
 
-export interface AgentResponse {
-  readonly status: number;
-  /** The response body, parsed as JSON. Undefined if the body was empty. */
-  readonly json: unknown;
-}
-
-export interface AgentClient {
-  /** The director's name, used in error messages. */
+export class AgentClient {
   readonly director: string;
-  /**
-   * Sends one request. An HTTP error status is returned, not thrown.
-   * @throws AgentFailure if no well-formed response arrives
-   */
-  request(
-    method: 'GET' | 'PUT' | 'POST' | 'DELETE',
+  readonly #connection: Pick<Connection, 'open'>;
+
+  constructor(director: string, connection: Pick<Connection, 'open'>) {
+    this.director = director;
+    this.#connection = connection;
+  }
+
+  /** An HTTP error status is returned, not thrown. The timeout includes the body of the response. */
+  async request(
+    method: 'GET' | 'PUT' | 'POST',
     path: string,
     body?: unknown,
-    options?: RequestOptions,
-  ): Promise<AgentResponse>;
+    options: { signal?: AbortSignal; timeoutMs?: number } = {},
+  ): Promise<{ status: number; json: unknown }> {
+    const { signal, timeoutMs = TIMEOUT_MS } = options;
+    const limit = getSystem().abortAfter(timeoutMs);
+    try {
+      const response = await this.#open(method, path, body, signal ? AbortSignal.any([signal, limit]) : limit);
+      return { status: response.statusCode ?? 0, json: await this.#readJson(response) };
+    } catch (error) {
+      signal?.throwIfAborted();
+      throw limit.aborted ? noResponse(this.director, timeoutMs) : toAgentFailure(this.director, error);
+    }
+  }
+
+  /** Yields each line of an NDJSON response, until it ends or the signal aborts. */
+  async *stream(path: string, signal: AbortSignal): AsyncGenerator<unknown> {
+    // Only the start of the response has a time limit, because a stream may be quiet for a long time.
+    const late = new AbortController();
+    const cancelTimer = getSystem().setTimer(TIMEOUT_MS, () => late.abort());
+    let response: IncomingMessage | undefined;
+    try {
+      response = await this.#open('GET', path, undefined, AbortSignal.any([signal, late.signal])).finally(cancelTimer);
+      if (response.statusCode !== 200)
+        throw rejection(this.director, response.statusCode ?? 0, await this.#readJson(response));
+      for await (const line of splitLines(response)) yield this.#parse(line);
+    } catch (error) {
+      if (!signal.aborted)
+        throw late.signal.aborted ? noResponse(this.director, TIMEOUT_MS) : toAgentFailure(this.director, error);
+    } finally {
+      response?.destroy();
+    }
+  }
+
   /**
-   * Fetches and validates the agent's state.
-   * @throws AgentFailure if the request fails, the status is not 200, or validation fails
+   * Skips what it cannot read, because a newer agent may send unknown events.
+   * @param followAfter - the last event that the caller has; without it, the stream ends after the stored events
    */
-  state(options?: RequestOptions): Promise<AgentState>;
-  /**
-   * Requests an NDJSON stream and yields each parsed line, until the response ends or the signal aborts.
-   * @throws AgentFailure
-   */
-  stream(path: string, options?: { readonly signal?: AbortSignal }): AsyncGenerator<unknown, void, undefined>;
-}
+  async *events(signal: AbortSignal, followAfter?: number, onLine?: () => void): AsyncGenerator<AgentEvent> {
+    const query = followAfter === undefined ? '' : `?follow&since=${followAfter}`;
+    for await (const line of this.stream(`/v1/events${query}`, signal)) {
+      onLine?.();
+      const event = agentEvent.safeParse(line);
+      if (event.success) yield event.data;
+    }
+  }
 
-/** Opens a stream to the agent's control socket. Called once per request. */
-export type Dial = (options: { readonly signal?: AbortSignal }) => Promise<Duplex>;
+  async storedEvents(timeoutMs: number): Promise<AgentEvent[]> {
+    const [events, limit]: [AgentEvent[], AbortSignal] = [[], getSystem().abortAfter(timeoutMs)];
+    for await (const event of this.events(limit)) events.push(event);
+    if (limit.aborted) throw noResponse(this.director, timeoutMs);
+    return events;
+  }
 
-/** The part of an SSH connection that this client needs. */
-interface StreamOpener {
-  open(argv: readonly string[], options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
-}
+  /** The parts that did not change are the same objects as in the previous state. `everyMs` is 250 to 60000. */
+  async *states(everyMs: number, signal: AbortSignal): AsyncGenerator<AgentState> {
+    let state: AgentState | null = null;
+    for await (const line of this.stream(`/v1/state/stream?every=${everyMs}`, signal)) {
+      state = applyStreamLine(state, line);
+      yield state;
+    }
+  }
 
-/**
- * The command line of a small C program on the director that connects its stdin and stdout to the agent's control
- * socket. C is used because starting Node would take a second on a small host.
- */
-const STDIO_BRIDGE_ARGV = ['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock'];
-
-export function createDialer(connection: StreamOpener): Dial {
-  return (options) => connection.open(STDIO_BRIDGE_ARGV, options);
-}
-
-const REQUEST_TIMEOUT_MS = 15_000;
-const MAX_RESPONSE_BYTES = INPUT_LIMITS.hostOutputBytes;
-
-export function createAgentClient(director: string, dial: Dial): AgentClient {
-  const open = async (method: string, path: string, body: unknown, signal: AbortSignal): Promise<IncomingMessage> => {
-    const stream = await dial({ signal }).catch((error: unknown) => {
-      throw toAgentFailure(director, error);
-    });
-    return sendRequest({ director, stream, method, path, body, signal });
-  };
-  const client: AgentClient = {
-    director,
-    async request(method, path, body, { signal, timeoutMs = REQUEST_TIMEOUT_MS } = {}) {
-      const timeoutSignal = getSystem().abortAfter(timeoutMs);
-      const combinedSignal = signal ? AbortSignal.any([signal, timeoutSignal]) : timeoutSignal;
-      try {
-        const response = await open(method, path, body, combinedSignal);
-        const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
-        return { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
-      } catch (error) {
-        if (!combinedSignal.aborted) throw error;
-        const why: AgentFailureReason = signal?.aborted ? { kind: 'aborted' } : { kind: 'timeout', afterMs: timeoutMs };
-        throw new AgentFailure(director, why, { cause: error });
-      }
-    },
-    async state(options) {
-      const response = await client.request('GET', '/v1/state', undefined, options);
-      if (response.status !== 200)
-        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(response) });
-      const state = agentState.safeParse(response.json);
-      if (state.success) return state.data;
-      const [issue] = state.error.issues;
-      const why = issue ? `${issue.path.join('.')}: ${issue.message}` : 'not an agent state';
-      throw new AgentFailure(director, { kind: 'malformed', why });
-    },
-    async *stream(path, { signal = new AbortController().signal } = {}) {
-      // Only the start of the response has a time limit, because a stream may be quiet for a long time.
-      const late = new AbortController();
-      const cancelTimer = getSystem().setTimer(REQUEST_TIMEOUT_MS, () => late.abort());
-      const response = await open('GET', path, undefined, AbortSignal.any([signal, late.signal]))
-        .catch((error: unknown) => {
-          throw late.signal.aborted
-            ? new AgentFailure(director, { kind: 'timeout', afterMs: REQUEST_TIMEOUT_MS })
-            : error;
+  async #open(method: string, path: string, body: unknown, signal: AbortSignal): Promise<IncomingMessage> {
+    const stream: Duplex = await this.#connection.open(BRIDGE, { signal });
+    const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
+    const headers = {
+      host: 'lvs-agent',
+      ...(payload && { 'content-type': 'application/json', 'content-length': payload.length }),
+    };
+    // The stream may fail before node:http listens. Its error says more than "socket hang up".
+    stream.on('error', () => {});
+    return new Promise((resolve, reject) => {
+      request({ createConnection: () => stream, method, path, signal, headers }, (response) => {
+        resolve(response.once('close', () => stream.destroy()));
+      })
+        .on('error', (error) => {
+          reject(stream.errored ?? error);
+          stream.destroy();
         })
-        .finally(cancelTimer);
-      if (response.statusCode !== 200) {
-        const bytes = await readBody(director, response, MAX_RESPONSE_BYTES);
-        const result = { status: response.statusCode ?? 0, json: parseJsonBody(director, bytes) };
-        throw new AgentFailure(director, { kind: 'refused', ...parseErrorResponse(result) });
-      }
-      try {
-        for await (const line of splitLines(response)) yield parseJsonBody(director, Buffer.from(line));
-      } catch (error) {
-        if (signal.aborted) return;
-        throw toAgentFailure(director, error);
-      } finally {
-        response.destroy();
-      }
-    },
-  };
-  return client;
-}
+        .end(payload);
+    });
+  }
 
-/** Extracts the status and the message from an error response of the form `{"error": "…"}`. */
-export function parseErrorResponse({ status, json }: AgentResponse): { readonly status: number; readonly why: string } {
-  const why =
-    typeof json === 'object' && json !== null && 'error' in json && typeof json.error === 'string' ? json.error : '';
-  return { status, why };
-}
+  async #readJson(response: IncomingMessage): Promise<unknown> {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    try {
+      for await (const chunk of response) {
+        bytes += chunk.length;
+        if (bytes > INPUT_LIMITS.hostOutputBytes)
+          throw new HostError(
+            this.director,
+            `the agent's response is larger than ${INPUT_LIMITS.hostOutputBytes} bytes`,
+          );
+        chunks.push(chunk);
+      }
+    } catch (error) {
+      throw error instanceof HostError ? error : (response.socket?.errored ?? error);
+    }
+    return bytes === 0 ? undefined : this.#parse(Buffer.concat(chunks).toString());
+  }
 
-function parseJsonBody(director: string, bytes: Buffer): unknown {
-  if (bytes.length === 0) return undefined;
-  try {
-    return JSON.parse(bytes.toString('utf8'));
-  } catch (error) {
-    throw new AgentFailure(director, { kind: 'malformed', why: 'not valid JSON' }, { cause: error });
+  #parse(text: string): unknown {
+    try {
+      return JSON.parse(text);
+    } catch {
+      throw invalidResponse(this.director, 'not valid JSON');
+    }
   }
 }

@@ -23,7 +23,6 @@ const headerSchema = z.object({
   appliedAt: z.iso.datetime().nullable(),
   /** The command that applied the topology, such as `apply --service http`. */
   command: z.string().nullable(),
-  /** The version of lvsctl. */
   version: z.string().nullable(),
   /** Whether the text was derived from the agents' configuration, because no topology file describes it. */
   reconstructed: z.boolean(),

@@ -13,8 +13,7 @@ import {
   toYamlTree,
 } from '../../../model/config/describe/settings-to-yaml.ts';
 import { omitExtensionKeys } from '../../../model/config/include/merge-files.ts';
-import type { ValueParser } from '../../../model/config/parser/combinators.ts';
-import { named } from '../../../model/config/parser/combinators.ts';
+import { named, type ValueParser } from '../../../model/config/parser/combinators.ts';
 import { name } from '../../../model/config/parser/scalars.ts';
 import { secret } from '../../../model/config/parser/secrets-and-commands.ts';
 import { parseYamlDocument } from '../../../model/config/parser/yaml-document.ts';

@@ -1,4 +1,5 @@
 /** The texts about a waiting drain that `drain`, `maintain` and the playbook module share. */
+import { formatQuantity } from '../../../model/input-limits.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
 import { formatNames } from '../../judge/verify/path-finding.ts';
 import type { ServiceRule } from './drain-rule.ts';
@@ -61,5 +62,5 @@ export function listDrainWarnings(result: Finished, silenceMs: number): string[]
 }
 
 export function formatConnectionCount(count: number, isEstimate = false): string {
-  return `${isEstimate ? 'an estimated ' : ''}${count} connection${count === 1 ? '' : 's'}`;
+  return `${isEstimate ? 'an estimated ' : ''}${formatQuantity(count, 'connection')}`;
 }

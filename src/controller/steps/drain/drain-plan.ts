@@ -118,7 +118,6 @@ function formatKnownNames(config: Config, alsoServices: boolean): string {
   return `realservers and groups in the topology: ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}${services}`;
 }
 
-/** Lists the reasons why the drain should be refused. */
 export function findDrainObjections(
   config: Config,
   states: readonly AgentState[],

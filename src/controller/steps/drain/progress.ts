@@ -11,7 +11,6 @@ export interface RemainingConnections extends ConnectionCounts {
   readonly director: string;
 }
 
-/** Whether the realserver is drained in all of the target's services. */
 export function isDrainedAt(state: AgentState, { realserver, services }: DrainTarget): boolean {
   return services.every((service) => findActiveDrain(state, realserver, service) !== undefined);
 }

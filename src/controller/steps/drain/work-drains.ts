@@ -71,7 +71,6 @@ function hasDrain({ overrides }: AgentState, drain: Pick<OverrideState, 'realser
   );
 }
 
-/** Returns a realserver's newest override for each service, from the states of all directors. */
 function listOverrides(states: readonly AgentState[], realserver: string): OverrideState[] {
   const all = states.flatMap(({ overrides }) => overrides.filter((override) => override.realserver === realserver));
   return [...new Map(all.toSorted((a, b) => a.since - b.since).map((item) => [item.service, item])).values()];
@@ -85,7 +84,6 @@ export interface DrainRelease {
   readonly target: DrainTarget;
   /** The services whose override is removed. null stands for the override that applies to all services. */
   readonly removed: readonly (string | null)[];
-  /** The overrides that take the place of the work's drains again. */
   readonly restored: readonly (ReplacedOverride & Pick<OverrideState, 'service'>)[];
   /** A drain that remains after the release, or null. */
   readonly remaining: Pick<OverrideState, 'owner' | 'reason'> | null;

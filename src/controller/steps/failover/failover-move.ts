@@ -28,7 +28,6 @@ export interface FailoverMove {
   readonly parts?: readonly FailoverMove[];
 }
 
-/** Returns the addresses that a hand-over needs to count connections. */
 export function listHandOverAddresses(
   { directors }: Pick<Config, 'directors'>,
   { from }: FailoverMove,

@@ -58,10 +58,6 @@ export function describeUnfinished(move: FailoverMove, result: HandOverResult): 
   return result.resyncing ? describeResyncing(move) : null;
 }
 
-export function describeReturnedRole({ instances, from, to }: FailoverMove): string {
-  return `${from} is MASTER of ${instances[0]} again after its hand-over to ${to}; lvsctl events shows the cause`;
-}
-
 export function describeResyncing({ from, to }: FailoverMove): string {
   return `${to} is still copying the connection table of ${from}`;
 }

@@ -29,7 +29,6 @@ export interface HistoryRequest {
   /** The name of the entry that the run restores, or null if it is no rollback. */
   readonly restores: string | null;
   readonly version: string;
-  /** Whether the run covers all hosts and all their settings. */
   readonly coversAllHosts: boolean;
   readonly warn: (message: string) => void;
 }

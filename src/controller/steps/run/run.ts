@@ -22,7 +22,6 @@ import { lockHost } from './host-lock.ts';
 import type { RunEvent } from './progress-event.ts';
 import { findStartedUnit, quoteJournal } from './unit-journal.ts';
 
-/** The mutable state of one host during a run. */
 export interface HostRun {
   readonly target: Target;
   readonly connection: Connection;
@@ -55,7 +54,6 @@ export interface Run {
   readonly mask?: (text: string) => string;
   /** Opens an additional connection, to verify that a host is still reachable. */
   readonly connect?: Connect;
-  /** Aborts the run immediately. */
   readonly signal?: AbortSignal;
   /** Returns true once no new work may start. */
   readonly stopping: () => boolean;

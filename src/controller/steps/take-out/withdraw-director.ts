@@ -11,8 +11,7 @@ import {
 } from '../../../model/status/announced-traffic.ts';
 import { listExportedVips } from '../../../model/status/announcements.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
-import type { DirectorView } from '../../../model/status/director-view.ts';
-import { findReadState, isRead } from '../../../model/status/director-view.ts';
+import { type DirectorView, findReadState, isRead } from '../../../model/status/director-view.ts';
 import type { DirectorAgent } from '../../reach/director-agent.ts';
 import { HostError } from '../../reach/host-failure.ts';
 import { type PollClock, pollUntil } from '../../reach/poll-clock.ts';

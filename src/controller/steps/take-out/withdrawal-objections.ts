@@ -9,7 +9,6 @@ import type { AgentState } from '../../../model/status/agent-state.ts';
 import { collectAnnouncedVips, formatTooFewDirectors, listLeasedVips } from '../../../model/status/announcements.ts';
 import { type DirectorView, listReadStates } from '../../../model/status/director-view.ts';
 
-/** Lists the reasons against the withdrawal of a director that stays in the topology. */
 export function findTemporaryWithdrawalObjections(
   { bgp }: Config,
   leaving: AgentState,

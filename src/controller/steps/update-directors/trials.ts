@@ -4,7 +4,7 @@
  */
 
 import type { AgentState, UndoneTrial } from '../../../model/status/agent-state.ts';
-import { createAgentClient, createDialer } from '../../reach/agent-client/client.ts';
+import { AgentClient } from '../../reach/agent-client/client.ts';
 import { createDirectorAgent } from '../../reach/director-agent.ts';
 import { repeatEvery } from '../../reach/poll-clock.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
@@ -35,7 +35,7 @@ export function canGoBack({ hosts, shared }: Run, host: HostRun): boolean {
  */
 export async function withTrial<Result>(run: Run, host: HostRun, work: (run: Run) => Promise<Result>): Promise<Result> {
   const name = host.target.wanted.host;
-  const client = createAgentClient(name, createDialer(host.connection));
+  const client = new AgentClient(name, host.connection);
   const ended = new AbortController();
   const renew = () => client.request('POST', '/v1/trial/renew', { hash: run.shared.configHash }, ended);
   // The verification notices a trial that has ended.

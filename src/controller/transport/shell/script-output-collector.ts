@@ -60,7 +60,6 @@ export class Transcript {
     this.#err = createStreamState(nonce, limits.stderrBytes ?? 64 * 1024);
   }
 
-  /** Adds a chunk and returns the results of the steps that it completes. */
   push(stream: 'stdout' | 'stderr', chunk: Uint8Array): StepResult[] {
     const target = stream === 'stdout' ? this.#out : this.#err;
     for (const frame of target.reader.push(chunk)) applyFrame(target, frame, this.#steps.length);

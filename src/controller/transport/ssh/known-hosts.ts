@@ -53,7 +53,6 @@ export function formatKnownHostsName(name: string, port: number): string {
   return port === 22 ? lower : `[${lower}]:${port}`;
 }
 
-/** Returns the entries for a host, including its certificate authorities. */
 export function findHostEntries(entries: readonly KnownHost[], name: string): KnownHost[] {
   return entries.filter((entry) => matchesNames(entry.names, name));
 }

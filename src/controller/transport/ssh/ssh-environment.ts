@@ -10,7 +10,6 @@ export interface SshEnvironment {
   readonly accountHome: string;
   /** The local user name, which is OpenSSH's default login name. */
   readonly localUser: string;
-  /** The path of the system's ssh_config. */
   readonly systemConfig: string;
   /** The environment variables, which ssh(1) also receives. */
   readonly variables: NodeJS.ProcessEnv;

@@ -36,7 +36,6 @@ export function isSideBySide({ directors }: LiveCluster, current: Perspective): 
   return current >= directors.length && directors.length > 1;
 }
 
-/** One IPVS service on one director. */
 export interface DirectorService {
   readonly director: LiveDirector;
   readonly service: ServiceState;
@@ -46,7 +45,6 @@ export interface DirectorService {
   readonly parts?: readonly DirectorService[];
 }
 
-/** The row of an IPVS service, with its data from every director. */
 export interface ServiceRow {
   readonly kind: 'service';
   readonly service: string;
@@ -58,7 +56,6 @@ export interface ServiceRow {
   readonly all: readonly (DirectorService | undefined)[];
 }
 
-/** The row of one destination (realserver) of a service. */
 export interface DestinationRow {
   readonly kind: 'destination';
   /** The ID of the destination's service, from {@link getServiceId}. */

@@ -44,7 +44,6 @@ export interface Problem {
   readonly text: string;
 }
 
-/** An update from the live connection to a director. */
 export type ClusterUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
   | { readonly type: 'silent'; readonly view: UnreadDirector }
@@ -209,7 +208,6 @@ export function formatConnectionCounts({ active, inactive, persistent }: Connect
   return `${parts.join(', ')} connections`;
 }
 
-/** Whether the directors have VIPs, but no service. */
 export function hasNoServices({ directors }: LiveCluster): boolean {
   const states = directors.flatMap(({ state }) => state ?? []);
   const hasVips = states.some(({ vrrp, bgp }) => vrrp.instances.length > 0 || bgp !== undefined);

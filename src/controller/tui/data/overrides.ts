@@ -16,7 +16,6 @@ export interface Override {
   readonly since: number;
   /** The time until the override ends by itself. null means that it stays until it is removed. */
   readonly leftMs: number | null;
-  /** The directors that have the override. */
   readonly directors: readonly string[];
 }
 

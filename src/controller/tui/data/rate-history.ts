@@ -11,7 +11,6 @@ export const HISTORY_LENGTH = 24;
  */
 export type RateHistory = Map<string, Float32Array>;
 
-/** Returns a string that uniquely identifies an IPVS service. */
 export function getServiceId({ protocol, address, port, mark }: ServiceState): string {
   return mark === null ? `${protocol} ${address} ${port}` : `${protocol} ${mark}`;
 }

@@ -70,7 +70,6 @@ export const DEFAULT_LIST_SETTINGS: ListSettings = { sort: null, isReversed: fal
 export interface Cell {
   readonly text: string;
   readonly tone: Tone;
-  /** The number of columns that the cell spans. */
   readonly span: number;
 }
 
@@ -81,7 +80,6 @@ export interface Listing {
   >[];
   readonly caption: string | undefined;
   readonly empty: string;
-  /** The number of rows that match the filter. */
   readonly count: number;
   /** The number of rows before filtering. */
   readonly total: number;

@@ -43,7 +43,6 @@ export function truncate(text: string, width: number, ellipsis: string): string 
   return prefix + ' '.repeat(Math.max(0, room - getTextWidth(prefix))) + ellipsis;
 }
 
-/** Returns the longest prefix that fits the width. */
 function takePrefix(text: string, width: number): string {
   if (NARROW_TEXT.test(text)) return text.slice(0, Math.max(0, width));
   let [prefix, used] = ['', 0];

@@ -15,11 +15,6 @@ export function formatShortCount(value: number): string {
   return `${scaled < 9.95 ? scaled.toFixed(1) : Math.max(10, Math.floor(scaled))}${unit}`;
 }
 
-/** Formats a count with its noun, as `1 service` or `2 services`. */
-export function formatQuantity(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 export function formatLatency(latencyMs: number | null): string {
   return latencyMs === null ? '-' : `${latencyMs.toFixed(latencyMs < 10 ? 1 : 0)}ms`;
 }

@@ -10,7 +10,6 @@ import { formatEventTime, formatLatency } from '../layout/value-format.ts';
 import { getEmptyMessage } from '../views/view-interface.ts';
 import type { PanelContext } from './panel-context.ts';
 
-/** The result of one check on one director. */
 interface Result {
   readonly director: string;
   readonly check: CheckState;

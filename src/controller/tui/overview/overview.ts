@@ -30,7 +30,6 @@ const MIN_TABLE_ROWS = 3;
 
 export interface Overview {
   readonly lines: readonly string[];
-  /** The number of visible table rows. */
   readonly pageRows: number;
 }
 

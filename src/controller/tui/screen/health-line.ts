@@ -1,5 +1,6 @@
 /** Renders the line that says whether the cluster is healthy and, if it is not, why. Does no I/O. */
 
+import { formatQuantity } from '../../../model/input-limits.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
 import { listExternalVips } from '../../../model/status/external-vips.ts';
@@ -9,7 +10,6 @@ import { listOverrides } from '../data/overrides.ts';
 import { measureSegments, renderSegments, type Segment } from '../layout/panel.ts';
 import { getTextWidth, toSafeLine } from '../layout/text-width.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
-import { formatQuantity } from '../layout/value-format.ts';
 import { getViewContext, type Model } from '../state/screen-model.ts';
 
 const BADGES = {

@@ -1,7 +1,8 @@
 /** The dialogs that block clients and that remove blocks, weight overrides and drains. Does no I/O. */
+
+import { formatQuantity } from '../../../model/input-limits.ts';
 import type { ConnectionReports } from '../data/connection-reports.ts';
 import { describeOverride, type Override } from '../data/overrides.ts';
-import { formatQuantity } from '../layout/value-format.ts';
 import { CANCEL, type Choice, type ClusterOperation, type Dialog, MAX_LINES } from './confirmation-dialogs.ts';
 
 const BLOCK_DURATIONS = ['10m', '1h', '24h'];

@@ -47,7 +47,6 @@ export const connectionsView: TopView = {
   drillDownView: null,
 };
 
-/** Returns a function that finds the block that contains a client's address. */
 function createBlockLookup({ cluster }: ViewContext): (client: string) => Override | undefined {
   const overrides = listOverrides(cluster).filter(({ kind }) => kind === 'block');
   const byTarget = new Map(overrides.map((override) => [override.target, override]));

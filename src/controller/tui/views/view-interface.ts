@@ -48,7 +48,6 @@ export const NO_TARGET: Omit<RowDetails, 'facts'> = { service: null, realserver:
 
 export interface TopView {
   readonly name: string;
-  /** The name in the list of views on a narrow terminal. */
   readonly shortName?: string;
   /** A one-line description for the help pane (`?`). */
   readonly description: string;

@@ -29,7 +29,6 @@ export function defineCheck<K extends Keys, Shape extends z.core.$ZodShape>(
   return definition;
 }
 
-/** Creates the parser of a check from the keys of its kind and the shared keys. */
 export function checkRecord<K extends Keys>(expected: string, keys: K): RecordParser<K> {
   return parsedBy(record(expected, keys), record(expected, { ...keys, ...sharedCheckKeys }));
 }

@@ -22,7 +22,6 @@ export function formatYaml(root: YamlTree): string {
   return `${formatBlock(root, '').join('\n')}\n`;
 }
 
-/** Formats a value on one line. */
 export function formatFlow(tree: YamlTree): string {
   if (tree.kind === 'list') return `[${tree.items.map(formatFlow).join(', ')}]`;
   if (tree.kind === 'map') {

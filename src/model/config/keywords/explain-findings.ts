@@ -10,7 +10,6 @@ export interface Translation {
   readonly word: string;
   /** The path of our key. `*` stands for a name. */
   readonly steps: readonly string[];
-  /** A correct value. */
   readonly value: string;
 }
 

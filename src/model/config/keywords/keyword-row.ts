@@ -32,7 +32,6 @@ export interface Row {
   readonly rule?: NumberRule | undefined;
   /** Why the export leaves the key out. It is reported whenever the key is set. */
   readonly lack?: string;
-  /** The rows of the keys under this key. */
   readonly keys?: readonly KeyRow[];
 }
 

@@ -327,7 +327,6 @@ export const TOPOLOGY_KEYWORDS = section(topology, '', {
   ...none('include', 'ssh', 'inventory', 'firewall', 'groups', 'external_vips', 'dns'),
 });
 
-/** Maps the keyword of each checker to the kind of check. */
 export const CHECKERS: ReadonlyMap<string, KindName> = new Map(
   Object.entries(CHECK_KEYWORDS).flatMap(([kind, { words }]) => (words === '' ? [] : [[words, kind as KindName]])),
 );

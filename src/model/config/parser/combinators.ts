@@ -61,7 +61,6 @@ export function findKeyWithoutValue(parent: RawMap, child: Raw): RawProblem | un
   return createErrorAt(child.position, message, parent.path);
 }
 
-/** Sets the schema with which the agent validates the values of a parser. */
 export function withSchema<T>(parser: ValueParser<T>, schema: z.ZodMiniType): ValueParser<T> {
   return { ...parser, schema };
 }

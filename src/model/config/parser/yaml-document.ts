@@ -63,14 +63,12 @@ interface ParseState extends YamlPart {
   readonly open: Set<Node>;
 }
 
-/** The position of a node in the document tree. */
 interface NodeLocation {
   readonly path: string;
   readonly keyPosition: Position | null;
   readonly depth: number;
 }
 
-/** Parses YAML text, and returns the tree together with the problems found. */
 export function parseYamlDocument(text: string, dialect: YamlDialect = 'core', part?: YamlPart): YamlDocument {
   if (text.startsWith('$ANSIBLE_VAULT')) return refuse(createErrorAt(START, VAULT_MESSAGE));
   const { file, guard } = part ?? { file: undefined, guard: new YamlSizeGuard() };

@@ -3,6 +3,7 @@
  * has both an invalid value and an unknown name, both errors can therefore be reported.
  */
 
+import { listFirst } from '../../repeated-lines.ts';
 import { createNodeError, findClosestNode, listSectionNames, type Raw } from '../parser/yaml-node-tree.ts';
 import { PER_DIRECTOR_KEYS } from '../schema/topology.ts';
 import { suggestName } from '../suggest-name.ts';
@@ -14,7 +15,6 @@ interface Reference {
    * is a mapping, its `name` value is checked.
    */
   readonly path: readonly string[];
-  /** The topology sections in which the referenced name may be defined. */
   readonly sections: readonly string[];
   readonly noun: string;
   /** True if the referenced names are the keys of a mapping instead of the items of a list. */
@@ -94,9 +94,8 @@ const MAX_LISTED_NAMES = 30;
 const MAX_COMPARISONS = 200_000;
 
 function createNameReporter(noun: string, known: ReadonlySet<string>): NameReporter {
-  const listed = [...known].slice(0, MAX_LISTED_NAMES).join(', ');
-  const more = known.size > MAX_LISTED_NAMES ? ` and ${known.size - MAX_LISTED_NAMES} more` : '';
-  const expected = known.size === 0 ? `a defined ${noun}, but the topology defines none` : `one of ${listed}${more}`;
+  const listed = listFirst([...known], MAX_LISTED_NAMES);
+  const expected = known.size === 0 ? `a defined ${noun}, but the topology defines none` : `one of ${listed}`;
   let comparisons = 0;
   return (raw, name) => {
     comparisons += known.size;

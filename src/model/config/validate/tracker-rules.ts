@@ -19,7 +19,6 @@ export interface Tracker {
   readonly label: string;
   /** The verb that messages use when the tracker goes down, such as `fails`. */
   readonly failureVerb: string;
-  /** The key path of the tracker. */
   readonly steps: readonly PathStep[];
 }
 

@@ -14,6 +14,7 @@
  * Times are in ms. `state` omits fields that have their default value. The text of a `send` effect includes the packet
  * bytes.
  */
+
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { InstanceSetup, VirtualAddress } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import {
@@ -23,12 +24,13 @@ import {
   newInstance,
 } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import { type Address, getFamily } from '../../../../src/model/address.ts';
 import { instanceSetup } from './config-fixtures.ts';
 import type { Recording } from './replay-recording.ts';
+import { stepRouter } from './step-router.ts';
 
 export interface CaseSetup {
   readonly rfc: string;

@@ -1,11 +1,11 @@
 /**
  * Tests duplicate address detection: when probes are sent, which replies count as conflicts, and the resulting states.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Claim } from '../../../../src/agent/vrrp/protocol/address-conflicts.ts';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { FoundAddressState } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import {
   masterDownMs,
   PROBE_INTERVAL_MS,
@@ -14,6 +14,7 @@ import {
 import { address, instanceSetup, VIRTUAL_ADDRESS } from './config-fixtures.ts';
 import { RouterDriver } from './router-driver.ts';
 import { listAllProbedLinks } from './router-queries.ts';
+import { stepRouter } from './step-router.ts';
 
 const VIP = '10.9.0.100';
 const FOREIGN = '02:00:00:00:00:99';

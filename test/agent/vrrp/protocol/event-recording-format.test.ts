@@ -4,11 +4,12 @@ import {
   createRecordingSerializer,
   type RecordingLine,
 } from '../../../../src/agent/vrrp/protocol/event-recording-format.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { address, instanceSetup } from './config-fixtures.ts';
 import { play, recordingToCase } from './conformance-case.ts';
 import { findFirstDifference, readRecording } from './replay-recording.ts';
+import { stepRouter } from './step-router.ts';
 
 const [FIRST, SECOND] = ['s3cret-1', 'other-pw'];
 const configured = (password: string | null, found = {}): RouterEvent => {

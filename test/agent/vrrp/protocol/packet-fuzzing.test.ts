@@ -1,4 +1,5 @@
 /** Fuzzes the parser, the validator and the router. reference-validator.ts decides which packets must be dropped. */
+
 import { createHmac } from 'node:crypto';
 import { describe, expect, inject, it } from 'vitest';
 import { verifyHmac } from '../../../../src/agent/vrrp/protocol/hmac-verification.ts';
@@ -9,7 +10,7 @@ import {
   type ReceivedPacket,
 } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
 import { getSetBackThresholdMs, type SenderState } from '../../../../src/agent/vrrp/protocol/replay-protection.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import type { Address } from '../../../../src/model/address.ts';
 import { fuzzPacket, PACKET_VARIANTS, type PacketVariant, validPacket, WALL_MS } from './fuzz-packets.ts';
@@ -17,6 +18,7 @@ import { findBrokenInvariant } from './invariants.ts';
 import { isValidPacket } from './reference-validator.ts';
 import { nextDeadlineMs } from './router-queries.ts';
 import { pick, seededRandom } from './seeded-random.ts';
+import { stepRouter } from './step-router.ts';
 
 const COUNT = inject('soak') ? 1_000_000 : 20_000;
 const SOAK_MS = 1_200_000;

@@ -1,12 +1,13 @@
 /** Reads recordings of the VRRP process and replays them through the pure router. */
+
 import type {
   RecordedStep,
   RecordingEnd,
   RecordingLine,
   RecordingStart,
 } from '../../../../src/agent/vrrp/protocol/event-recording-format.ts';
-import { stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { updateWording } from './legacy-wording.ts';
+import { stepRouter } from './step-router.ts';
 
 export interface Recording {
   readonly start: RecordingStart;

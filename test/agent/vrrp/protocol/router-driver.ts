@@ -2,12 +2,14 @@
  * Drives a router as the event loop does, starting at time 0 with a `time` event at every deadline. Checks the
  * invariants after each event.
  */
+
 import { expect } from 'vitest';
 import type { Effect } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { findBrokenInvariant } from './invariants.ts';
 import { nextDeadlineMs } from './router-queries.ts';
+import { stepRouter } from './step-router.ts';
 
 export class RouterDriver {
   nowMs = 0;

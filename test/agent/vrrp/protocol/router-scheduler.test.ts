@@ -1,16 +1,18 @@
 /** Tests that limiting an event to its instances changes the cost and nothing else. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { batchEffects } from '../../../../src/agent/vrrp/protocol/batch-effects.ts';
 import { DeadlineQueue } from '../../../../src/agent/vrrp/protocol/deadline-queue.ts';
 import type { Effect } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import { RouterScheduler } from '../../../../src/agent/vrrp/protocol/router-scheduler.ts';
 import type { RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { buildAdvertisement } from '../../../../src/agent/vrrp/protocol/state-transitions.ts';
 import { address } from './config-fixtures.ts';
 import { configured, history, interfaces, SETUPS } from './random-events.ts';
 import { nextDeadlineMs } from './router-queries.ts';
+import { stepRouter } from './step-router.ts';
 
 const byInstance = (effects: readonly Effect[]) => effects.toSorted((a, b) => a.instance.localeCompare(b.instance));
 

@@ -1,9 +1,10 @@
 /** Property tests that send random events to a router and check its invariants after each one. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Effect, FoundAddressState, Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
-import { newRouter, stepRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
+import { newRouter } from '../../../../src/agent/vrrp/protocol/router.ts';
 import type { Router, RouterEvent } from '../../../../src/agent/vrrp/protocol/router-state.ts';
 import { step } from '../../../../src/agent/vrrp/protocol/state-machine.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
@@ -11,6 +12,7 @@ import { address } from './config-fixtures.ts';
 import { findBrokenInvariant, isStuckWithoutTimer } from './invariants.ts';
 import { configured, history, interfaces, SETUPS } from './random-events.ts';
 import { nextDeadlineMs } from './router-queries.ts';
+import { stepRouter } from './step-router.ts';
 
 /** Applies a sequence of events and passes each step to `check`. */
 function play(

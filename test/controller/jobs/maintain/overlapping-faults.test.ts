@@ -174,7 +174,10 @@ it('stops if a MASTER role returns to the director', async () => {
     if (path === '/v1/lame-duck/end' && ++yields < 5) cluster.master = 'lb1';
   };
   const { stop } = await cluster.maintain(['lb1']);
-  expect([stop?.message, listWork(cluster)]).toEqual([expect.stringMatching(/^lb1 is MASTER of \S+ again/), []]);
+  expect([stop?.message, listWork(cluster)]).toEqual([
+    expect.stringMatching(/^cannot take lb1 out of service: lb1 is MASTER of \S+ again/),
+    [],
+  ]);
 });
 
 it('verifies the cluster if Ctrl-C comes during the last batch, and keeps the records if that fails', async () => {

@@ -54,9 +54,7 @@ describe('the diagnostics of a host', () => {
 describe('the recent events of an agent', () => {
   const agent = (end) => ({
     director: 'lb1',
-    async *stream() {
-      yield* end();
-    },
+    storedEvents: async () => end(),
   });
 
   it('are complete if the stream ends', async () => {
@@ -76,13 +74,5 @@ describe('the recent events of an agent', () => {
         message: expect.stringContaining('on lb1: the connection was lost'),
       },
     ]);
-  });
-
-  it('are not verified if the time limit ends the stream', async () => {
-    const { unverified } = await fetchRecentEvents(
-      agent(() => []),
-      AbortSignal.abort(),
-    );
-    expect(unverified).toMatchObject([{ message: expect.stringContaining('within 20 s') }]);
   });
 });

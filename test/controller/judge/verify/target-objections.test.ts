@@ -41,6 +41,8 @@ describe('a failover', () => {
       return requireFitTargets({ config, connections: new Map(), testPaths }, views, plan(views).moves);
     };
     await expect(failThrough('lb2')).rejects.toThrow('lb2 cannot serve the clients: no response');
-    await expect(failThrough('lb1', 'lb2')).resolves.toBeUndefined();
+    await expect(failThrough('lb1', 'lb2')).resolves.toEqual([
+      expect.stringContaining('the host of lb2 was not examined'),
+    ]);
   });
 });

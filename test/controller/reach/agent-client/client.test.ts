@@ -1,26 +1,9 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { type Duplex, PassThrough } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import { afterEach, describe, expect, it } from 'vitest';
-import { AgentFailure } from '../../../../src/controller/reach/agent-client/agent-failure.ts';
-import { createAgentClient, createDialer, type Dial } from '../../../../src/controller/reach/agent-client/client.ts';
-import type { AgentState } from '../../../../src/model/status/agent-state.ts';
-
-const STATE: AgentState = {
-  schema: 1,
-  cluster: 'c',
-  director: 'lb1',
-  at: 1,
-  release: 'r',
-  version: 'v',
-  startedAt: 0,
-  config: { hash: 'h', generation: 1, error: null },
-  vrrp: { alive: true, latenessMs: { last: 0, worst: 0 }, instances: [] },
-  ipvs: { inSync: true, error: null, leaving: [], services: [] },
-  checks: [],
-  overrides: [],
-  alarms: [],
-};
+import { AgentClient } from '../../../../src/controller/reach/agent-client/client.ts';
+import { HostError } from '../../../../src/controller/reach/host-failure.ts';
 
 const cleanups: (() => void)[] = [];
 
@@ -28,7 +11,9 @@ afterEach(() => {
   for (const end of cleanups.splice(0)) end();
 });
 
-function listen(server: Server): Promise<Dial> {
+const createAgentClient = (director, open) => new AgentClient(director, { open });
+
+function listen(server: Server) {
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => sockets.add(socket.on('error', () => {})));
   cleanups.push(() => {
@@ -42,10 +27,10 @@ function listen(server: Server): Promise<Dial> {
   });
 }
 
-const startHttpAgent = (listener: RequestListener): Promise<Dial> => listen(createHttpServer(listener));
+const startHttpAgent = (listener: RequestListener) => listen(createHttpServer(listener));
 
 /** Responds to any request with this raw text, then closes the connection unless `end` is false. */
-const startRawAgent = (text: string, end = true): Promise<Dial> =>
+const startRawAgent = (text: string, end = true) =>
   listen(
     createServer((socket) => {
       socket.once('data', () => {
@@ -55,10 +40,10 @@ const startRawAgent = (text: string, end = true): Promise<Dial> =>
     }),
   );
 
-async function expectAgentFailure(work: Promise<unknown>): Promise<AgentFailure> {
+async function expectAgentFailure(work: Promise<unknown>): Promise<HostError> {
   const error = await work.catch((reason: unknown) => reason);
-  expect(error).toBeInstanceOf(AgentFailure);
-  return error as AgentFailure;
+  expect(error).toBeInstanceOf(HostError);
+  return error as HostError;
 }
 
 describe('agent requests', () => {
@@ -80,21 +65,6 @@ describe('agent requests', () => {
     expect(await createAgentClient('lb1', dial).request('POST', '/v1/yield')).toEqual({ status: 204, json: undefined });
   });
 
-  it('validates the state against its schema', async () => {
-    const good = await startHttpAgent((_request, response) =>
-      response.end(JSON.stringify({ ...STATE, added: 'later' })),
-    );
-    expect(await createAgentClient('lb1', good).state()).toEqual(STATE);
-    const bad = await startHttpAgent((_request, response) => response.end(JSON.stringify({ ...STATE, at: 'noon' })));
-    expect((await expectAgentFailure(createAgentClient('lb1', bad).state())).message).toMatch(
-      /^lb1: invalid response from the agent: at: /,
-    );
-    const refused = await startHttpAgent((_request, response) => response.writeHead(503).end('{"error":"starting"}'));
-    expect((await expectAgentFailure(createAgentClient('lb1', refused).state())).message).toBe(
-      'lb1: the agent rejected the request (HTTP 503): starting',
-    );
-  });
-
   it.each([
     ['not HTTP', 'hello there\r\n\r\n'],
     ['empty', ''],
@@ -106,7 +76,7 @@ describe('agent requests', () => {
     ['chunked incorrectly', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'],
   ])('fails with a one-line message if the response is %s', async (_what, text) => {
     const error = await expectAgentFailure(createAgentClient('lb1', await startRawAgent(text)).request('GET', '/'));
-    expect(error.reason.kind).toBe('malformed');
+    expect(error.message).toContain('invalid response');
     expect(error.message).toMatch(/^lb1: [^\n]{1,200}$/);
     expect(error.code).toBe(2);
   });
@@ -121,7 +91,7 @@ describe('agent requests', () => {
     });
     // On a busy machine, the default timeout can end the request before the limit does.
     const request = createAgentClient('lb1', dial).request('GET', '/', undefined, { timeoutMs: 600_000 });
-    expect((await expectAgentFailure(request)).reason.kind).toBe('too-large');
+    expect((await expectAgentFailure(request)).message).toContain('is larger than');
   });
 
   it('ends a pending request on timeout or abort', async () => {
@@ -131,33 +101,34 @@ describe('agent requests', () => {
       'lb1: the agent did not respond within 0.1 s',
     );
     const abort = new AbortController();
-    const waiting = expectAgentFailure(client.request('GET', '/', undefined, { signal: abort.signal }));
+    const waiting = client.request('GET', '/', undefined, { signal: abort.signal });
     setImmediate(() => abort.abort());
-    expect((await waiting).code).toBe(130);
+    await expect(waiting).rejects.toMatchObject({ name: 'AbortError' });
   });
 
   it('detects a stopped or missing agent from the stderr of the stdio program', async () => {
-    const carrier =
-      (stderr: string): Dial =>
-      async () => {
-        throw Object.assign(new Error('x'), { code: 2, hints: [], facts: { reason: { kind: 'shell-ended', stderr } } });
-      };
+    const carrier = (stderr: string) => async () => {
+      throw Object.assign(new Error('x'), { code: 2, hints: [], facts: { reason: { kind: 'shell-ended', stderr } } });
+    };
     const stopped = await expectAgentFailure(
-      createAgentClient('lb1', carrier('lvs-agent stdio: connect /run/x: No such file or directory')).state(),
+      createAgentClient('lb1', carrier('lvs-agent stdio: connect /run/x: No such file or directory')).request(
+        'GET',
+        '/',
+      ),
     );
     expect(stopped.message).toBe(
       'lb1: the agent is not running (lvs-agent stdio: connect /run/x: No such file or directory)',
     );
     const absent = await expectAgentFailure(
-      createAgentClient('lb1', carrier('sh: 1: exec: /opt/lvs-agent/current/stdio: not found')).state(),
+      createAgentClient('lb1', carrier('sh: 1: exec: /opt/lvs-agent/current/stdio: not found')).request('GET', '/'),
     );
     expect(absent.message).toBe('lb1: the agent is not installed');
   });
 
   it('uses the error of a stream that failed before the request was sent', async () => {
     const reason = { kind: 'shell-ended', stderr: 'stdio: connect: refused' };
-    const dial: Dial = async () => new PassThrough().destroy(Object.assign(new Error('x'), { facts: { reason } }));
-    expect((await expectAgentFailure(createAgentClient('lb1', dial).state())).message).toContain(
+    const dial = async () => new PassThrough().destroy(Object.assign(new Error('x'), { facts: { reason } }));
+    expect((await expectAgentFailure(createAgentClient('lb1', dial).request('GET', '/'))).message).toContain(
       'the agent is not running',
     );
   });
@@ -171,23 +142,28 @@ describe('agent requests', () => {
     const client = createAgentClient('lb1', async () => {
       throw lost;
     });
-    await expect(client.state()).rejects.toBe(lost);
+    await expect(client.request('GET', '/')).rejects.toBe(lost);
   });
 
   it('runs the stdio program on the director to reach the control socket', async () => {
     const opened: (readonly string[])[] = [];
-    const dial = createDialer({
+    const client = new AgentClient('lb1', {
       open: async (argv) => {
         opened.push(argv);
-        return undefined as unknown as Duplex;
+        throw new Error('no channel');
       },
     });
-    await dial({});
+    await expect(client.request('GET', '/')).rejects.toThrow('no channel');
     expect(opened).toEqual([['/opt/lvs-agent/current/stdio', '/run/lvs-agent/control.sock']]);
   });
 });
 
 describe('event streams', () => {
+  it('fails if the stored events do not end in time', async () => {
+    const endless = await startHttpAgent((_request, response) => void response.write('{"n":1}\n'));
+    await expect(createAgentClient('lb1', endless).storedEvents(100)).rejects.toThrow('did not respond within 0.1 s');
+  });
+
   it('yields complete lines regardless of chunk boundaries', async () => {
     const dial = await startHttpAgent((_request, response) => {
       const bytes = Buffer.from('{"a":"é"}\n\n{"b":2}\n{"c":3}');
@@ -198,7 +174,8 @@ describe('event streams', () => {
       send(0);
     });
     const received: unknown[] = [];
-    for await (const event of createAgentClient('lb1', dial).stream('/v1/events')) received.push(event);
+    for await (const event of createAgentClient('lb1', dial).stream('/v1/events', new AbortController().signal))
+      received.push(event);
     expect(received).toEqual([{ a: 'é' }, { b: 2 }, { c: 3 }]);
   });
 
@@ -206,7 +183,7 @@ describe('event streams', () => {
     const endless = await startHttpAgent((_request, response) => void response.write('{"n":1}\n'));
     const abort = new AbortController();
     const received: unknown[] = [];
-    for await (const event of createAgentClient('lb1', endless).stream('/v1/events', { signal: abort.signal })) {
+    for await (const event of createAgentClient('lb1', endless).stream('/v1/events', abort.signal)) {
       received.push(event);
       abort.abort();
     }
@@ -214,10 +191,10 @@ describe('event streams', () => {
     const cut = await startHttpAgent((_request, response) => {
       response.write('{"n":1}\n', () => response.destroy());
     });
-    const read = async (dial: Dial): Promise<void> => {
-      for await (const _event of createAgentClient('lb1', dial).stream('/v1/events'));
+    const read = async (dial): Promise<void> => {
+      for await (const _event of createAgentClient('lb1', dial).stream('/v1/events', new AbortController().signal));
     };
-    expect((await expectAgentFailure(read(cut))).reason.kind).toBe('malformed');
+    expect((await expectAgentFailure(read(cut))).message).toContain('invalid response');
     const refused = await startHttpAgent((_request, response) =>
       response.writeHead(404).end('{"error":"no such thing"}'),
     );

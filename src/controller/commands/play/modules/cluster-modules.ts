@@ -7,8 +7,7 @@ import { formatExportCommand, listUnmanagedRealservers } from '../../../../model
 import type { Change } from '../../../host/operations/host-operation-interface.ts';
 import { ApplyVerifier } from '../../../jobs/apply/apply-verifier.ts';
 import { type DirectorSummary, summarizeDirectors } from '../../../jobs/apply/director-summary.ts';
-import type { ApplyPhase } from '../../../jobs/apply/phases.ts';
-import { applyPhase, findPhaseBlocker, listPhaseChanges } from '../../../jobs/apply/phases.ts';
+import { type ApplyPhase, applyPhase, findPhaseBlocker, listPhaseChanges } from '../../../jobs/apply/phases.ts';
 import { findAbsentDirectors, isApplyBlocked } from '../../../jobs/apply/unavailable-directors.ts';
 import { destroyHosts } from '../../../jobs/destroy/destroy.ts';
 import { findEmptyRealservers } from '../../../jobs/destroy/empty-realservers.ts';

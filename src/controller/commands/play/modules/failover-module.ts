@@ -1,30 +1,24 @@
 /** Implements the playbook module `failover`, which behaves like `lvsctl failover`. */
 
-import type { Config } from '../../../../model/config/config.ts';
 import { listLeasedVips } from '../../../../model/status/announcements.ts';
-import { type DirectorView, findReadState, isRead, listReadStates } from '../../../../model/status/director-view.ts';
+import { findReadState, listReadStates } from '../../../../model/status/director-view.ts';
 import type { ClusterAccess } from '../../../judge/verify/verify-cluster.ts';
 import { openCluster } from '../../../load/load-cluster.ts';
 import type { FailoverTaskOptions } from '../../../playbook/definition/cluster-operations.ts';
 import type { ModuleResult } from '../../../playbook/definition/module-result.ts';
 import { type DirectorPool, withDirectorPool } from '../../../reach/director-pool.ts';
-import { formatConnectionCount } from '../../../steps/drain/drain-messages.ts';
-import { listParts, selectNextInstances } from '../../../steps/failover/batch-moves.ts';
+import { listParts } from '../../../steps/failover/batch-moves.ts';
 import type { FailoverMove } from '../../../steps/failover/failover-move.ts';
 import { planFailover, requireAllDirectors } from '../../../steps/failover/failover-plan.ts';
-import { describeReturnedRole, describeUnfinished, listCaveats } from '../../../steps/failover/hand-over-result.ts';
-import { handOverWithTest } from '../../../steps/failover/tested-hand-over.ts';
 import { requireFitTargets, verifyFailover } from '../../../steps/failover/verify-failover.ts';
+import { moveRolesAway, selectNextRoles } from '../../../steps/take-out/move-roles-away.ts';
 import { createClusterAccess } from '../../context/cluster-access.ts';
 import { lockDirectors } from '../../context/lock-failure.ts';
 import { createLockHolder } from '../../context/operator-identity-and-prompt.ts';
 import { describeFailures } from '../../context/verification.ts';
 import { createFailedResult, createRefusal, type TrafficContext } from './drain-and-health-modules.ts';
 
-/**
- * Moves the MASTER role of VRRP instances away from the director. If the request names an instance, only that instance
- * is moved. With the option `back`, instances are moved to their preferred directors instead.
- */
+/** With `back`, the instances move to their preferred directors instead of away from this one. */
 export async function failoverFrom(
   context: TrafficContext,
   director: string,
@@ -72,93 +66,40 @@ async function handOverAll(
   request: FailoverTaskOptions,
 ): Promise<ModuleResult> {
   const { config } = access;
-  const done: string[] = [];
-  while (!context.stopping()) {
-    const views = await pool.poll();
-    requireAllDirectors(views);
-    if (!request.back && request.instance === null && isAnnouncing(views, director))
-      return createFailedResult(
-        `${director} announces VIPs by BGP, which a failover does not move; use lvsctl maintain ${director} --playbook, or run lvsctl withdraw ${director} first`,
-      );
-    const move = planNextMove(config, views, director, request);
-    if (move === undefined) break;
-    const parts = listParts(move).map(({ instances }) => `${instances.join(' and ')}: ${move.from} → ${move.to}`);
-    if (parts.some((part) => done.includes(part))) return createFailedResult(describeReturnedRole(move));
-    done.push(...parts);
-    if (request.check) break;
-    const problem = await withVerification(access, views, move, request.force, () =>
-      handOverRole(context, config, pool, move, request),
+  const { instance, to, back, force, waitMs } = request;
+  const moved: string[] = [];
+  let views = await pool.poll();
+  const state = findReadState(views, director);
+  if (!back && instance === null && state !== null && listLeasedVips(state).length > 0)
+    return createFailedResult(
+      `${director} announces VIPs by BGP, which a failover does not move; use lvsctl maintain ${director} --playbook, or run lvsctl withdraw ${director} first`,
     );
-    if (problem !== null) return createFailedResult(problem);
-  }
-  return { changed: done.length > 0, moved: done };
-}
-
-function planNextMove(
-  config: Config,
-  views: readonly DirectorView[],
-  director: string,
-  request: FailoverTaskOptions,
-): FailoverMove | undefined {
-  const { to, back, force } = request;
-  const instance = back ? request.instance : listNextInstances(views, director, request.instance);
-  return instance?.length === 0 ? undefined : planFailover(config, views, { instance, to, back, force }).moves[0];
-}
-
-function isAnnouncing(views: readonly DirectorView[], name: string): boolean {
-  return views.filter(isRead).some(({ director, state }) => director === name && listLeasedVips(state).length > 0);
-}
-
-/**
- * Tests the target of a move, runs the move, and verifies the cluster.
- * @returns an error message, or null on success
- */
-async function withVerification(
-  access: ClusterAccess,
-  views: readonly DirectorView[],
-  move: FailoverMove,
-  force: boolean,
-  moveRole: () => Promise<string | null>,
-): Promise<string | null> {
-  if (!force) await requireFitTargets(access, views, [move]);
-  const problem = await moveRole();
-  if (problem !== null) return problem;
-  const report = await verifyFailover(access, views, [move]);
-  return report.passed ? null : `${move.to} is MASTER now, but ${describeFailures(report)}`;
-}
-
-/**
- * Moves one MASTER role to another director.
- * @returns an error message, or null on success
- */
-async function handOverRole(
-  { doing, note, stopping }: TrafficContext,
-  config: Config,
-  pool: DirectorPool,
-  move: FailoverMove,
-  { waitMs, force }: FailoverTaskOptions,
-): Promise<string | null> {
-  const result = await handOverWithTest({
+  const planNext = async (): Promise<FailoverMove | undefined> => {
+    views = await pool.poll();
+    requireAllDirectors(views);
+    const roles = back ? instance : selectNextRoles(views, director, ({ name }) => name === (instance ?? name));
+    const [move] = roles?.length === 0 ? [] : planFailover(config, views, { instance: roles, to, back, force }).moves;
+    if (move === undefined) return undefined;
+    moved.push(...listParts(move).map(({ instances }) => `${instances.join(' and ')}: ${move.from} → ${move.to}`));
+    if (request.check) return undefined;
+    for (const warning of force ? [] : await requireFitTargets(access, views, [move])) context.note(warning);
+    return move;
+  };
+  const onMoved = async (move: FailoverMove): Promise<string | null> => {
+    const report = await verifyFailover(access, views, [move]);
+    return report.passed ? null : `${move.to} is MASTER now, but ${describeFailures(report)}`;
+  };
+  const { doing, note: warn, stopping } = context;
+  const problem = await moveRolesAway({
     config,
     force,
-    move,
-    directors: pool.agents(),
     waitMs,
     doing,
-    warn: note,
+    warn,
     stopping,
-    mayLose: async () => false,
+    agents: () => pool.agents(),
+    planNext,
+    onMoved,
   });
-  if ('message' in result) return result.message;
-  if (result.outcome === 'refused')
-    return `failover refused: ${formatConnectionCount(result.lost, result.estimated)} would be lost (NAT)`;
-  for (const caveat of listCaveats(move, result)) note(caveat);
-  return describeUnfinished(move, result);
-}
-
-/** Returns the VRRP instances whose MASTER role must be moved away from the director next. */
-function listNextInstances(views: readonly DirectorView[], director: string, wanted: string | null): readonly string[] {
-  const instances = findReadState(views, director)?.vrrp.instances ?? [];
-  const masters = instances.filter(({ name, state }) => state === 'MASTER' && (wanted === null || name === wanted));
-  return selectNextInstances(masters.map(({ name }) => name));
+  return problem === null ? { changed: moved.length > 0, moved } : createFailedResult(problem.why);
 }

@@ -10,7 +10,6 @@ import type { SkippedKeywords } from './skipped-keywords.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 import { FLAGS, reportFlagValue } from './switches.ts';
 
-/** Maps a keyword to the function that converts its statement. */
 export type KeywordHandlers = Readonly<Record<string, (statement: Statement) => void>>;
 
 export function readBlock(

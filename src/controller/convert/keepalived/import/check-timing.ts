@@ -46,7 +46,6 @@ const DEFAULT_TIMEOUT = '5s';
 const DEFAULT_RETRIES: Readonly<Record<string, number>> = { DNS_CHECK: 3, MISC_CHECK: 0 };
 const DEFAULT_RETRY_DELAYS: Readonly<Record<string, string>> = { HTTP_GET: '3s', SSL_GET: '3s' };
 
-/** Returns the complete timing of a checker as topology entries. */
 export function resolveTiming(checker: string, own: KeyEntries, service: KeyEntries, at: Origin): Entry[] {
   const interval = own['interval'] ?? entry('interval', DEFAULT_INTERVAL, at);
   // A script ignores connect_timeout. By default, it may run for the interval of its virtual_server.

@@ -19,7 +19,6 @@ import { readText } from './text-values.ts';
 import { buildUdpEntries, UDP_KEYWORDS, type UdpStatements } from './udp-checker.ts';
 import { parseUrl, parseVirtualHost } from './url-block.ts';
 
-/** What a check inherits from its real_server. */
 export interface InheritedCheckSettings {
   readonly timing: KeyEntries;
   /** The timing of the virtual_server, without the settings of the real_server. */

@@ -11,7 +11,6 @@ import type { IncludeResolver } from './preprocessor.ts';
 
 export interface DirectorHost {
   readonly keepalived: KeepalivedFacts;
-  /** Resolves includes with the director's own files. */
   readonly include: IncludeResolver;
   readonly addresses: readonly HostAddress[];
   readonly ipvs: IpvsRules;

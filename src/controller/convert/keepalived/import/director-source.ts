@@ -13,7 +13,6 @@ import { parseStatements, type Statement } from './statement-parser.ts';
 export interface DirectorSource {
   readonly name: string;
   readonly conf: SourceFile | null;
-  /** Files of ipvsadm rules. */
   readonly rules: readonly SourceFile[];
   readonly host: DirectorHost | null;
 }

@@ -124,7 +124,6 @@ function reportUnnamedRules(files: readonly DirectorFile[], notes: ImportNotes):
     if (director === null) notes.add('wrong', { file: file.name, line: 1 }, 'this file', reason);
 }
 
-/** Sorts the files of one director by their format. */
 function collectSource(files: readonly DirectorFile[], notes: ImportNotes): DirectorSource {
   const [name = ''] = files.map(({ director, file }) => director ?? getStem(file));
   const all = files.map(({ file }) => file);

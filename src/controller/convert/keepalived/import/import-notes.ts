@@ -2,6 +2,7 @@
  * Collects import notes: keepalived.conf statements that are not imported or that need a decision, each with its source
  * line.
  */
+import { listFirst } from '../../../../model/repeated-lines.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 
 export interface ImportNote {
@@ -24,7 +25,6 @@ export interface ImportNote {
   readonly code?: 'controls-keepalived' | 'unknown-keyword';
 }
 
-/** Collects notes during an import. */
 export class ImportNotes {
   #all: ImportNote[] = [];
 
@@ -74,10 +74,7 @@ const MAX_LISTED_PLACES = 5;
 export function formatImportNotes(notes: readonly ImportNote[]): string[] {
   return [...Map.groupBy(notes, ({ what, why }) => `${what} ${why}`).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    const places = others
-      .slice(0, MAX_LISTED_PLACES)
-      .map(({ at }) => (at.file === first.at.file ? `line ${at.line}` : formatOrigin(at)));
-    const more = others.length > places.length ? ` and ${others.length - places.length} more` : '';
-    return `${formatImportNote(first)}${others.length === 0 ? '' : ` (also ${places.join(', ')}${more})`}`;
+    const places = others.map(({ at }) => (at.file === first.at.file ? `line ${at.line}` : formatOrigin(at)));
+    return `${formatImportNote(first)}${others.length === 0 ? '' : ` (also ${listFirst(places, MAX_LISTED_PLACES)})`}`;
   });
 }

@@ -74,7 +74,6 @@ export function isVrrpMailDefault(settings: readonly Statement[]): boolean {
   return isOn(findSwitch(settings, 'smtp_alert_vrrp') ?? findSwitch(settings, 'smtp_alert'), false);
 }
 
-/** Returns the last statement with the keyword that has a valid argument. */
 function findSwitch(statements: readonly Statement[], keyword: string): Statement | undefined {
   return statements.findLast((statement) => statement.words[0] === keyword && toSwitch(statement) !== undefined);
 }

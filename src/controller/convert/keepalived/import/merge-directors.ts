@@ -84,7 +84,6 @@ export function findHighestPrioritySide({ sides }: VirtualRouter): VirtualRouter
   return [...sides].sort((a, b) => b.instance.priority - a.instance.priority)[0];
 }
 
-/** Maps the address of each realserver to its name. */
 export type RealserverNames = ReadonlyMap<Address, string>;
 
 /**

@@ -84,7 +84,6 @@ class Preprocessor {
   readonly #environment: ConfEnvironment;
   readonly #notes: ImportNotes;
   readonly #lines: SourceLine[] = [];
-  /** The lines of each parameter. */
   readonly #parameters: Map<string, string[]>;
   /** The first line that names each host in a condition. */
   readonly #conditions = new Map<string, Origin>();

@@ -46,7 +46,6 @@ export interface ServerStatement {
   readonly timing: KeyEntries;
 }
 
-/** The settings that a real_server inherits from its virtual_server. */
 interface ParentService {
   readonly timing: KeyEntries;
   readonly virtualhost: Entry | null;

@@ -9,7 +9,6 @@ import { chooseNatGateways } from './nat-gateways.ts';
 
 interface KnownHosts {
   readonly addresses: readonly DirectorAddress[];
-  /** Realserver names chosen by the user. */
   readonly names: RealserverNames;
 }
 

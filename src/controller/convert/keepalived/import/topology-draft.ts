@@ -26,7 +26,6 @@ import { buildSyncGroupsSection, buildVrrpSection } from './vrrp-section.ts';
 export interface DraftOptions {
   /** Director addresses that the files do not contain. */
   readonly addresses: readonly DirectorAddress[];
-  /** Realserver names chosen by the user. */
   readonly names: RealserverNames;
   /** The cluster name, or null if the user has not given one. */
   readonly cluster: string | null;
@@ -147,7 +146,6 @@ function buildExternalVipsEntry(directors: readonly ImportedDirector[], notes: I
   return at === undefined ? null : entry('external_vips', values([...external.keys()], at), at, EXTERNAL_VIPS_COMMENT);
 }
 
-/** The timing keys that every imported check has. */
 const TIMING_KEYS = ['interval', 'timeout', 'retries', 'retry_delay', 'rise', 'flap_damping'];
 
 const COMMENT = "The timing that keepalived uses. lvsctl's own defaults differ.";
@@ -166,7 +164,6 @@ function extractCheckDefaults(services: Draft): { readonly defaults: Entry | nul
   };
 }
 
-/** Lists the entries of all checks below a node. */
 function listCheckSettings(node: Draft): Entry[] {
   if (node.kind === 'value') return [];
   if (node.kind === 'list') return node.items.flatMap(({ draft }) => listCheckSettings(draft));

@@ -12,7 +12,6 @@ import { isAccepted } from './text-values.ts';
 
 export const UDP_KEYWORDS = ['payload', 'require_reply', 'min_reply_length', 'max_reply_length'] as const;
 
-/** The last statement with each keyword. */
 export type UdpStatements = Partial<Record<(typeof UDP_KEYWORDS)[number], Statement>>;
 
 /** What keepalived sends without `payload`: "keepalived check - keepalived ch" (layer4.c). */

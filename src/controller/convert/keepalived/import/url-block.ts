@@ -13,7 +13,6 @@ import { formatStatement, type Statement } from './statement-parser.ts';
 import { isAccepted, readText } from './text-values.ts';
 import { splitQuotedWords } from './tokenizer.ts';
 
-/** The settings of the checker that contains the block. */
 export interface UrlSettings {
   readonly kind: 'http' | 'https';
   readonly virtualhost: Entry | null;

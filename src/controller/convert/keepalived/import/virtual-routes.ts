@@ -8,7 +8,6 @@ import type { ImportNotes } from './import-notes.ts';
 import { formatStatement, type Statement } from './statement-parser.ts';
 
 const FLAGS = ['blackhole', 'onlink', 'no_track'];
-/** Maps each keyword that has a value to its topology key. */
 const VALUE_KEYS = new Map(
   ROUTE_KEYWORDS.keys.flatMap(({ key, keywords }) => (FLAGS.includes(key) ? [] : keywords.map((word) => [word, key]))),
 );

@@ -34,7 +34,6 @@ export interface KeepalivedInstance {
   readonly shared: readonly Entry[];
 }
 
-/** The other blocks of the file that affect an instance. */
 export interface InstanceContext extends BlockContext {
   /** The names of the instances with priority 255. */
   readonly owners: ReadonlySet<string>;

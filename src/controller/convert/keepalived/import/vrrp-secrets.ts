@@ -21,7 +21,6 @@ const KINDS = {
 export class VrrpSecrets {
   readonly #format: 'reference' | 'text';
   readonly #notes: ImportNotes;
-  /** The variable of each secret, by kind and text. */
   readonly #variables = new Map<string, string>();
 
   constructor(format: 'reference' | 'text', notes: ImportNotes) {

@@ -6,8 +6,7 @@
 import { type FirewallAcceptRule, withoutChains } from '../../../../model/firewall/accept-chains.ts';
 import { type Assessment, assessFilter, needsRule } from '../../../../model/firewall/assess-traffic.ts';
 import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.ts';
-import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { formatAcceptRule } from '../../../../model/firewall/rule-text.ts';
 import type { DesiredHost } from '../../desired/desired-host.ts';
 import { isFirewalldRule } from '../../desired/firewall-script.ts';
@@ -51,10 +50,7 @@ export function canOpen(filter: PacketFilter, traffic: InboundTraffic, facts: Ho
   );
 }
 
-/**
- * Assesses a filter as if it did not have the chain of rules that lvsctl manages. Rules that lvsctl has added through
- * firewalld still count, because they cannot be distinguished from the host's own rules.
- */
+/** The rules that lvsctl has added through firewalld still count, because they look like the host's own. */
 export function assessWithoutManagedRules(
   filter: PacketFilter,
   inbound: readonly InboundTraffic[],
@@ -63,10 +59,7 @@ export function assessWithoutManagedRules(
   return assessFilter(withoutChains(filter, 'lvsctl', 'lvs-agent'), inbound, facts);
 }
 
-/**
- * Returns the rules that lvsctl added earlier and must keep, because it cannot check whether they are still needed.
- * This happens if a table is unreadable or firewalld is stopped.
- */
+/** If a table is unreadable or firewalld is stopped, lvsctl cannot tell which of its rules are still needed. */
 function listUncheckedRules(
   { cluster }: DesiredHost,
   { firewall, opened, shares }: HostFacts,

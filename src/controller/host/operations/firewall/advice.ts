@@ -5,8 +5,7 @@
 
 import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 import type { Assessment } from '../../../../model/firewall/assess-traffic.ts';
-import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { formatAcceptRule } from '../../../../model/firewall/rule-text.ts';
 import { quote } from '../../../transport/shell/quote.ts';
 import { renderForDisplay } from '../../../transport/shell/render-command.ts';

@@ -16,8 +16,7 @@ import {
   withStates,
 } from '../../../../model/firewall/assess-traffic.ts';
 import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.ts';
-import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { listPackets, type Packet } from '../../../../model/firewall/packet-match.ts';
 import { formatNotrackRule, formatRichRule } from '../../../../model/firewall/rule-text.ts';
 import { tracePacket } from '../../../../model/firewall/trace-packet.ts';

@@ -5,8 +5,7 @@ import { type Finding, hostFinding } from '../../../../model/finding.ts';
 import type { FindingCode } from '../../../../model/finding-table.ts';
 import type { FirewallAcceptRule } from '../../../../model/firewall/accept-chains.ts';
 import type { Assessment } from '../../../../model/firewall/assess-traffic.ts';
-import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { formatFilter, isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { formatFilter, isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { describeTraffic } from '../../../../model/firewall/rule-text.ts';
 import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
@@ -17,10 +16,7 @@ import { canLoad } from './direct-rule-support.ts';
 import { listFirewalldRules } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
 
-/**
- * Lists the problems to report with `firewall: check`. Rules that were added with `firewall: manage` do not count,
- * because an apply with `check` removes them.
- */
+/** The rules of `firewall: manage` do not count, because an apply with `check` removes them. */
 export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): Finding[] {
   const problems = facts.firewall.filters.flatMap((filter) => {
     const blocked = listBlocked(filter, desired.inbound, facts);
@@ -85,10 +81,7 @@ function withAdvice(code: FindingCode, cause: string, fix: string, { text, comma
   return hostFinding(code, cause, [`${fix} ${text}`, ...commands]);
 }
 
-/**
- * Reports traffic that depends on firewalld rules that lvsctl added and is about to remove. firewalld does not show who
- * added a rule, so the normal assessment considers this traffic allowed.
- */
+/** firewalld does not show who added a rule, so traffic seems allowed although lvsctl is about to remove it. */
 function listManagedFirewalldProblems(desired: DesiredHost, facts: HostFacts): Finding[] {
   const kept = listOtherShares(desired, facts).flatMap(({ opened }) => opened);
   const dependent = listFirewalldTraffic(
@@ -167,10 +160,7 @@ export function listFirewallWarnings(desired: DesiredHost, facts: HostFacts): Fi
   ];
 }
 
-/**
- * Warns if the first IPv4 address of the sync interface is not in the topology. The kernel sends connection sync
- * messages from that address (ip_vs_sync.c, bind_mcastif_addr).
- */
+/** The kernel sends sync messages from the interface's first IPv4 address (ip_vs_sync.c, bind_mcastif_addr). */
 function listSyncSourceWarnings({ director, inbound, opens }: DesiredHost, { network }: HostFacts): Finding[] {
   const sync = inbound.find(({ protocol, source, interface: device }) => protocol === 'udp' && source && device);
   const first = network.addresses.find(({ device, address }) => device === sync?.interface && getFamily(address) === 4);

@@ -9,8 +9,7 @@ import {
   withoutChains,
 } from '../../../../model/firewall/accept-chains.ts';
 import { assessFilter } from '../../../../model/firewall/assess-traffic.ts';
-import type { PacketFilter } from '../../../../model/firewall/packet-filter.ts';
-import { isFirewalld } from '../../../../model/firewall/packet-filter.ts';
+import { isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import type { Command } from '../../../transport/shell/command.ts';
 import type { DesiredHost } from '../../desired/desired-host.ts';
 import { buildFirewallScriptFile, isFirewalldRule } from '../../desired/firewall-script.ts';
@@ -57,10 +56,7 @@ export const firewallOperation: Operation = {
   },
 };
 
-/**
- * Adds the missing firewalld rules. It runs after the rules have been recorded in the firewall script on the host, so
- * that an interrupted run leaves no rule that later runs do not know about.
- */
+/** This runs after the firewall script has recorded the rules, so an interrupted run leaves no unknown rule. */
 export const addFirewalldRules: Operation = {
   name: 'firewalld',
   done: 'added the firewalld rules',

@@ -2,19 +2,19 @@
 
 import type { Config } from '../../../../model/config/config.ts';
 import type { InstanceState } from '../../../../model/status/agent-state.ts';
+import type { DirectorView } from '../../../../model/status/director-view.ts';
 import { RESYNC_LIMIT_MS } from '../../../../model/status/resync.ts';
 import { formatInstanceNames } from '../../../judge/verify/path-finding.ts';
 import { createDirectorAgent } from '../../../reach/director-agent.ts';
 import { HostError, toHostFailure } from '../../../reach/host-failure.ts';
 import { readRecords } from '../../../reach/records/director-records.ts';
-import { selectNextInstances } from '../../../steps/failover/batch-moves.ts';
 import type { FailoverMove } from '../../../steps/failover/failover-move.ts';
 import { FailoverRefusedError, planFailover } from '../../../steps/failover/failover-plan.ts';
-import { describeResyncing, listCaveats, RESYNCING_HINT } from '../../../steps/failover/hand-over-result.ts';
-import { handOverWithTest } from '../../../steps/failover/tested-hand-over.ts';
+import { RESYNCING_HINT } from '../../../steps/failover/hand-over-result.ts';
 import { requireFitTargets } from '../../../steps/failover/verify-failover.ts';
 import { failHost, type HostRun, type Run, reportActivity } from '../../../steps/run/run.ts';
 import { refreshAgent } from '../../../steps/run/wait-for-agents.ts';
+import { moveRolesAway, selectNextRoles } from '../../../steps/take-out/move-roles-away.ts';
 
 /** How long the removed director serves the connections that are not yet synced to its successor. */
 const CONNECTIONS_TIMEOUT_MS = 60_000;
@@ -27,23 +27,60 @@ export function listMasterInstances({ facts }: HostRun): InstanceState[] {
 
 /** Returns false, and fails the host, if a VIP that the topology still needs cannot move. */
 export async function handOverRoles(run: Run, directors: readonly HostRun[], removed: HostRun): Promise<boolean> {
+  const name = removed.target.wanted.host;
+  const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
+  const refresh = async (all: Iterable<HostRun>): Promise<boolean> => {
+    for (const host of all) if (!(await refreshAgent(run, host))) return false;
+    return true;
+  };
   // Each instance moves at most once, even if this director takes it back.
-  const pending = new Set(listMasterInstances(removed).map(({ name }) => name));
-  while (pending.size > 0) {
-    for (const host of [removed, ...directors]) if (!(await refreshAgent(run, host))) return false;
-    const needed = listMasterInstances(removed).filter(
-      (one) => pending.has(one.name) && needsSuccessor(one, directors),
+  const pending = new Set(listMasterInstances(removed).map((one) => one.name));
+  const listNext = (moved?: ReadonlySet<string>): readonly string[] =>
+    selectNextRoles(
+      listViews(hosts),
+      name,
+      (one) => pending.has(one.name) && !moved?.has(one.name) && needsSuccessor(one, directors),
     );
-    const names = selectNextInstances(needed.map(({ name }) => name));
-    if (names.length === 0) break;
-    try {
-      for (const name of await handOverNext(run, directors, removed, names)) pending.delete(name);
-    } catch (error) {
-      return failHost(run, removed, toHostFailure(removed.target.wanted.host, error));
-    }
+  let isRead = await refresh(pending.size > 0 ? hosts.values() : directors);
+  if (!isRead || listNext().length === 0) return isRead;
+  try {
+    const config = (await readRecords(name, removed.connection, run.shared.digest)).running?.config;
+    if (config === undefined)
+      throw new HostError(name, `cannot hand over ${formatInstanceNames(listNext())}: the configuration is unreadable`);
+    const problem = await moveRolesAway({
+      config,
+      force: false,
+      acceptsLoss: true,
+      waitMs: CONNECTIONS_TIMEOUT_MS,
+      resyncWaitMs: RESYNC_LIMIT_MS,
+      agents: () => new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
+      planNext: async (moved) => {
+        if (moved.size > 0) isRead = await refresh(hosts.values());
+        return isRead && listNext(moved).length > 0 ? chooseMove(config, hosts, name, listNext(moved)) : undefined;
+      },
+      onMoved: ({ to, instances }) =>
+        void run.emit({
+          type: 'changed',
+          host: to,
+          what: `became MASTER of ${formatInstanceNames(instances)}`,
+          changes: [],
+        }),
+      doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
+      warn: (message) => run.emit({ type: 'warning', message }),
+      stopping: run.stopping,
+    });
+    if (problem === null || run.stopping()) return problem === null && isRead;
+    const hint = problem.hints.includes(RESYNCING_HINT) ? RESYNCING_HINT : SUCCESSOR_HINT;
+    throw new HostError(name, `cannot remove this director: ${problem.why}`, [hint]);
+  } catch (error) {
+    return failHost(run, removed, toHostFailure(name, error));
   }
-  for (const host of directors) if (!(await refreshAgent(run, host))) return false;
-  return true;
+}
+
+function listViews(hosts: ReadonlyMap<string, HostRun>): DirectorView[] {
+  return [...hosts].flatMap(([director, { facts }]) =>
+    facts.agent?.state ? [{ director, state: facts.agent.state }] : [],
+  );
 }
 
 /** Whether the topology keeps a VIP of the instance, and no remaining director holds it yet. */
@@ -53,54 +90,6 @@ function needsSuccessor({ vips }: InstanceState, directors: readonly HostRun[]):
   return wanted.some(({ address }) => vips.includes(address) && !held.includes(address));
 }
 
-/**
- * Moves the first of the instances, or a batch of them.
- * @returns the instances that moved
- * @throws HostError, ConnectionFailure
- */
-async function handOverNext(
-  run: Run,
-  directors: readonly HostRun[],
-  removed: HostRun,
-  instances: readonly string[],
-): Promise<readonly string[]> {
-  const { host: name } = removed.target.wanted;
-  const { running } = await readRecords(name, removed.connection, run.shared.digest);
-  if (running === null)
-    throw new HostError(name, `cannot hand over ${formatInstanceNames(instances)}: the configuration is unreadable`);
-  const hosts = new Map([removed, ...directors].map((host) => [host.target.wanted.host, host]));
-  const move = await chooseMove(running.config, hosts, name, instances);
-  const result = await handOverWithTest({
-    config: running.config,
-    force: false,
-    move,
-    directors: new Map([...hosts].map(([host, { connection }]) => [host, createDirectorAgent(host, connection)])),
-    waitMs: CONNECTIONS_TIMEOUT_MS,
-    resyncWaitMs: RESYNC_LIMIT_MS,
-    mayLose: async () => true,
-    doing: (host, what) => reportActivity(run, hosts.get(host) ?? removed, what),
-    warn: (message) => run.emit({ type: 'warning', message }),
-    stopping: run.stopping,
-  });
-  if ('message' in result) throw new HostError(name, result.message, [SUCCESSOR_HINT]);
-  run.emit({
-    type: 'changed',
-    host: move.to,
-    what: `became MASTER of ${formatInstanceNames(move.instances)}`,
-    changes: [],
-  });
-  const lost = (result.lost ?? 0) + (result.outcome === 'done' ? (result.left ?? 0) : 0);
-  if (lost > 0)
-    run.emit({
-      type: 'warning',
-      message: `${lost} connections of ${name} were not synced to ${move.to}, and may break`,
-    });
-  for (const message of listCaveats(move, result)) run.emit({ type: 'warning', message });
-  if (result.outcome === 'done' && result.resyncing)
-    throw new HostError(name, `cannot remove this director: ${describeResyncing(move)}`, [RESYNCING_HINT]);
-  return move.instances;
-}
-
 /** Plans the failover to the most preferred of the remaining directors that can take over. */
 async function chooseMove(
   config: Config,
@@ -108,9 +97,7 @@ async function chooseMove(
   from: string,
   instances: readonly string[],
 ): Promise<FailoverMove> {
-  const views = [...hosts].flatMap(([director, { facts }]) =>
-    facts.agent?.state ? [{ director, state: facts.agent.state }] : [],
-  );
+  const views = listViews(hosts);
   const listDirectors = (instance: string | undefined): string[] =>
     config.instances.find(({ name }) => name === instance)?.speakers.map(({ director }) => director) ?? [];
   const candidates = listDirectors(instances[0]).filter((director) => director !== from && hosts.has(director));

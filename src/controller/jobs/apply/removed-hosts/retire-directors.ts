@@ -31,7 +31,6 @@ const SILENCE_MS = 4_000;
 const SILENCE_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 
-/** Stores the list of all removed hosts on the directors, and retires the removed directors. */
 export async function retireRemovedDirectors(
   run: Run,
   directors: readonly HostRun[],

@@ -38,11 +38,9 @@ function isUndrained(state: AgentState, realserver: string, service: string): bo
 }
 
 export class HostWatch {
-  /** How many watched hosts have failed. */
   failures = 0;
   /** The failed realservers that are still in service, with the reason. */
   readonly undrained = new Map<MaintainedHost, string>();
-  /** The failed realservers that the watch has drained, with the time. */
   readonly drained = new Map<MaintainedHost, number>();
   readonly #options: WatchOptions;
   readonly #history = new HealthHistory();

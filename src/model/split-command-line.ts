@@ -2,10 +2,7 @@
 
 const TOKEN = /\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|([^\s\\'"]+)|(\s+)|([\s\S])/g;
 
-/**
- * Splits a command line into words.
- * @returns the words, or null if a quote is not closed
- */
+/** @returns null if a quote is not closed */
 export function splitCommandLine(line: string): string[] | null {
   const words: string[] = [];
   let word: string | null = null;
