@@ -82,6 +82,7 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
       'ipv6',
       'protocols',
       'nat-layouts',
+      'host-faults',
       'port-ranges-and-marks',
       'two-nodes',
       'unmanaged',

@@ -23,16 +23,18 @@ get() {
   apt-get -qq -o Dir::Etc::sourcelist="$PWD/sources" -o Dir::Etc::sourceparts=- -o Dir::State::lists="$PWD/lists" \\
     -o Dir::State::status=/dev/null -o Dir::Cache="$PWD" -o APT::Sandbox::User=root "$@"
 }
-get update && get download "$2" && dpkg-deb -x "$2"_*.deb root`;
+shift
+get update && get download "$@"
+for name; do dpkg-deb -x "$name"_*.deb root; done`;
 
 /** Returns a folder with the files of the packages, and of those dependencies that this machine lacks. */
 export function unpackPackages(names: readonly string[]) {
   return unpack(UNPACK_SCRIPT, names);
 }
 
-/** Returns a folder with the files of a package from another release of Debian, without its dependencies. */
-export function unpackFromSuite(suite: string, name: string) {
-  return unpack(SUITE_SCRIPT, [suite, name]);
+/** Returns a folder with the files of packages from another release of Debian, without their dependencies. */
+export function unpackFromSuite(suite: string, ...names: string[]) {
+  return unpack(SUITE_SCRIPT, [suite, ...names]);
 }
 
 async function unpack(script: string, names: readonly string[]) {

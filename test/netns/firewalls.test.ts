@@ -1,6 +1,7 @@
 /** Compares lvsctl's verdicts on real firewalls with what real packets show, and tests `firewall: manage` on them. */
 
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { FirewallMonitor } from '../../src/agent/host/firewall-monitor.ts';
 import { renderFirewallScript } from '../../src/controller/host/desired/firewall-script.ts';
 import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewall.ts';
 import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
@@ -15,6 +16,8 @@ import { getDefaultTimeoutMs } from '../../src/controller/transport/ssh/root-she
 import { assessFilter } from '../../src/model/firewall/assess-traffic.ts';
 import { findCapture } from '../../src/model/firewall/captured-traffic.ts';
 import { describeTraffic } from '../../src/model/firewall/rule-text.ts';
+import { FakeHost } from '../agent/fake-host.ts';
+import { createRuntime } from '../agent/runtime-fixture.ts';
 import { CONTEXT } from '../controller/host/operations/host-facts-fixture.ts';
 import { messagesOf } from '../finding-messages.ts';
 import {
@@ -23,7 +26,7 @@ import {
   STOP_FIREWALLD,
   startFirewalledDirector,
 } from './firewall/firewalled-director.ts';
-import { findDroppedTraffic, LB1, SHARING_LB1 } from './firewall/real-packets.ts';
+import { CONFIG, findDroppedTraffic, LB1, SHARING_LB1 } from './firewall/real-packets.ts';
 import { FIREWALLD_RULE_SETS, PLAIN_RULE_SETS, UFW_RULE_SETS } from './firewall/rule-sets.ts';
 
 const SETUP_TIMEOUT_MS = 300_000;
@@ -79,6 +82,59 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
       expect(listAcceptRules(LB1, await director.readFacts({ opened: rules }))).toEqual(rules);
     },
   );
+
+  it.each([
+    ['iptables', 'iptables -P INPUT DROP; iptables -P FORWARD DROP'],
+    [
+      'nftables',
+      `nft 'add table inet own; add chain inet own out { type filter hook forward priority 0; policy drop; }'`,
+    ],
+  ])('the agent opens %s until manage has saved the rules, and only reports with check', async (_, commands) => {
+    const director = await startDirector();
+    const host = {
+      ...new FakeHost(),
+      runShell: async (script) => ({ status: 0, stdout: await director.sh(script, '-c') }),
+    };
+    const scan = async (firewall) => {
+      const monitor = new FirewallMonitor(createRuntime({ host, runtimeFolder: '/run' }));
+      const scanned = monitor.check({ config: { ...CONFIG, firewall }, director: CONFIG.directors[0] });
+      await scanned;
+      return [...new Set(monitor.alarms.map(({ code }) => code))];
+    };
+    await director.sh(commands);
+    expect(await scan('manage')).toEqual(['host.firewall_repaired']);
+    expect(await findDroppedTraffic(director)).toEqual([]);
+    expect(await scan('check')).toContain('host.firewall_blocks');
+    expect(await findDroppedTraffic(director)).not.toEqual([]);
+    await scan('manage');
+    await openWithScript(director);
+    expect(await scan('manage')).toEqual([]);
+    expect(await director.sh('nft list ruleset')).not.toContain('lvs-agent');
+    expect(await findDroppedTraffic(director)).toEqual([]);
+  });
+
+  it.runIf(inject('soak'))('firewalld 2 with the iptables backend is recognised, and opened by manage', async () => {
+    const director = await startFirewalledDirector({ hasFirewalld2: true });
+    onTestFinished(director.stop);
+    await director.sh(
+      `sed -i s/^FirewallBackend=.*/FirewallBackend=iptables/ /etc/firewalld/firewalld.conf\n${START_FIREWALLD}`,
+    );
+    expect(await director.sh('firewall-cmd --version; iptables -S')).toSatisfy(
+      (text) => /^2\./.test(text) && !text.includes('INPUT_ZONES'),
+    );
+    await expectTrueVerdicts(director);
+    const facts = await director.readFacts();
+    expect(new Set(listAcceptRules(LB1, facts).map(({ program }) => program))).toEqual(new Set(['firewall-cmd']));
+    const commands = planHostChanges(LB1, facts, CONTEXT).steps.flatMap((step) =>
+      step.name.includes('firewalld') ? step.commands : [],
+    );
+    await director.sh(
+      `${PRELUDE}\nrun() {\n${commands.map(renderForShell).join('')}}\nrun; firewall-cmd --reload`,
+      '-c',
+      200_000,
+    );
+    expect(await findDroppedTraffic(director)).toEqual([]);
+  });
 
   it('manage warns of a port that is open to some clients only, and does not open it to all', async () => {
     const director = await startDirector();

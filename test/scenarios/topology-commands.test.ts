@@ -68,6 +68,12 @@ describe('lvsctl explain', () => {
     );
   });
 
+  it('prints what each command does about a finding', async () => {
+    const { stdout } = await lvsctl('explain', 'host.firewall_blocks');
+    expect(stdout).toMatch(/^host\.firewall_blocks\n {2}A firewall drops .*\n {2}stop +plan and apply/);
+    expect((await lvsctl('explain', 'state.no_mastr')).stderr).toContain("did you mean 'state.no_master'?");
+  });
+
   it('exits with 5 and a suggestion for an unknown key', async () => {
     expect(await lvsctl('explain', 'preemt')).toMatchObject({
       exitCode: 5,

@@ -45,6 +45,7 @@ export class Director {
   readonly macText: string;
   readonly fs;
   readonly host: DirectorHost;
+  readonly hostAccess = new FakeHost();
   /** The IPv4 address of eth1. */
   address: string;
   /** The running process of `supervisor` and of `vrrp`. */
@@ -333,7 +334,7 @@ export class Director {
         );
       },
       listConnections: async () => [],
-      host: new FakeHost(),
+      host: this.hostAccess,
       findLocalInterfaces: (vips) => new Map(vips.filter((vip) => this.holds(vip)).map((vip) => [vip, toSegment(vip)])),
       connectVrrp: () => this.#connectVrrp(process),
       createProbe: (spec) => {

@@ -315,3 +315,27 @@ describe('a sync group elects one MASTER', () => {
     expect(changes.at(-1)).toEqual([within(0, 4), winner]);
   });
 });
+
+describe.each(['vrrp', 'bgp'])('a firewall that drops the clients, with %s', (kind) => {
+  async function dropOn(...names) {
+    const cluster = await startCluster({ kind, hasFastChecks: true });
+    const stdout =
+      'table iptables-legacy filter\n-P INPUT ACCEPT\n-P FORWARD ACCEPT\n-A INPUT -p tcp -m tcp --dport 80 -j DROP\n';
+    const before = describeHolders(cluster);
+    for (const { hostAccess } of cluster.directors.filter(({ name }) => names.includes(name)))
+      Object.assign(hostAccess, { usesLegacyTables: () => true, runShell: async () => ({ status: 0, stdout }) });
+    await cluster.run(25);
+    return { cluster, before };
+  }
+
+  it('makes its director leave the VIP to another one, and say why', async () => {
+    const { cluster } = await dropOn('lb1');
+    expect(describeHolders(cluster)).toBe('lb2');
+    expect(cluster.directors[0].supervisor.state().alarms).toContainEqual(expect.stringContaining('drops tcp port 80'));
+  });
+
+  it('moves nothing if every director has it', async () => {
+    const { cluster, before } = await dropOn('lb1', 'lb2');
+    expect(describeHolders(cluster)).toBe(before);
+  });
+});

@@ -61,8 +61,8 @@ export class FirewallMonitor {
     this.#isChanged = true;
   }
 
-  /** Starts a scan if one is due. */
-  check(own: OwnConfig): void {
+  /** Scans if that is due. The promise never rejects. */
+  async check(own: OwnConfig): Promise<void> {
     const { clock, host, journal } = this.#options;
     const startMs = clock.now();
     if (this.#running || (own === this.#scanned && startMs - this.#endMs < this.#pauseMs)) return;
@@ -78,6 +78,7 @@ export class FirewallMonitor {
         [this.#alarms, this.#running, this.#endMs] = [alarms, undefined, clock.now()];
         this.#pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (this.#endMs - startMs));
       });
+    await this.#running;
   }
 
   async close(): Promise<void> {

@@ -46,7 +46,7 @@ export class HostMonitor {
     this.#dueMs = clock.now() + CHECK_INTERVAL_MS;
     this.#own = stored === null ? undefined : selectOwn(stored);
     this.sysctls.check();
-    if (this.#own) this.firewall.check(this.#own);
+    if (this.#own) void this.firewall.check(this.#own);
     this.#addressAlarms = this.#own ? this.#checkInterfaces(this.#own) : [];
     this.#stopped = new Map(
       this.alarms.flatMap(({ service, cause = '' }) => (service === null ? [] : [[service, cause]])),

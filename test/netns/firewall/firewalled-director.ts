@@ -8,7 +8,7 @@ import { firewallFact } from '../../../src/controller/host/facts/firewall.ts';
 import { firewallSupportFact } from '../../../src/controller/host/facts/firewall-support.ts';
 import { routingFact } from '../../../src/controller/host/facts/route-lookup.ts';
 import { freshFacts } from '../../controller/host/operations/host-facts-fixture.ts';
-import { unpackPackages } from '../../unpack-packages.ts';
+import { unpackFromSuite, unpackPackages } from '../../unpack-packages.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
 const MAC = '02:00:00:00:00:11';
@@ -18,7 +18,7 @@ const SETUP_SCRIPT = `mount -t tmpfs none /run
 mount -t tmpfs none /var/log
 for name in usr etc; do
   mkdir -p /run/upper/$name /run/work/$name
-  mount -t overlay none -o "lowerdir=$1/$name:/$name,upperdir=/run/upper/$name,workdir=/run/work/$name" /$name
+  mount -t overlay none -o "lowerdir=\${2:+$2/$name:}$1/$name:/$name,upperdir=/run/upper/$name,workdir=/run/work/$name" /$name
 done
 for name in iptables ip6tables; do
   for part in '' -save -restore; do ln -sf xtables-nft-multi /usr/sbin/$name$part; done
@@ -86,13 +86,14 @@ while firewall-cmd --state >/dev/null 2>&1 || nft list table inet firewalld >/de
 export type FirewalledDirector = Awaited<ReturnType<typeof startFirewalledDirector>>;
 
 /** Everything in the namespaces ends with `stop`, or when this process dies. */
-export async function startFirewalledDirector() {
+export async function startFirewalledDirector({ hasFirewalld2 = false } = {}) {
   const packages = await unpackPackages(['firewalld', 'ufw', 'iptables']);
+  const newer = hasFirewalld2 ? await unpackFromSuite('trixie', 'firewalld', 'python3-firewall') : '';
   const env = { PATH: '/usr/sbin:/usr/bin', LC_ALL: 'C.UTF-8', PYTHONPYCACHEPREFIX: `${packages}/python-cache` };
   // With an inherited PYTHONDONTWRITEBYTECODE, each firewall-cmd would compile all its modules again.
   const run = execa({ env, extendEnv: false });
   const flags = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  const holder = run('unshare', [...flags, 'sh', '-euc', SETUP_SCRIPT, 'sh', packages], { reject: false });
+  const holder = run('unshare', [...flags, 'sh', '-euc', SETUP_SCRIPT, 'sh', packages, newer], { reject: false });
   const ready = new Promise((resolve) => holder.stdout.once('data', () => resolve(null)));
   const failure = await Promise.race([ready, holder]);
   if (failure !== null) throw new Error(`cannot set up the director: ${failure.stderr}`);

@@ -24,7 +24,8 @@ services:
   nat: { listen: 10.77.1.101:8080, mode: nat, realservers: [{ name: web1, port: 81 }] }
 `;
 
-export const [LB1] = buildDesiredHosts(storedConfig(TOPOLOGY).config);
+export const { config: CONFIG } = storedConfig(TOPOLOGY);
+export const [LB1] = buildDesiredHosts(CONFIG);
 
 /** Has services with source NAT on the VIPs of the DR services. */
 export const [SHARING_LB1] = buildDesiredHosts(

@@ -64,7 +64,8 @@ function absorb(cause: Finding, other: Finding): void {
   if (isWorse(other, cause)) cause.severity = other.severity;
   if (cause.hints.length === 0) cause.hints = other.hints;
   // This one says more than the failed check does.
-  if (other.code === 'path.not_listening') cause.message += `; ${other.message}`;
+  if (other.code === 'path.not_listening')
+    [cause.message, cause.hints] = [`${cause.message}; ${other.message}`, other.hints];
 }
 
 function hideConsequences(findings: readonly Finding[]): Finding[] {

@@ -428,3 +428,15 @@ it('prints the commands of a plan so that each reaches the host whole', () => {
   expect(execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n')).toEqual(lines);
   expect([severity, mend[0]]).toEqual(['problem', 'Run:']);
 });
+
+it.each([
+  ['also answers for a director, as in Azure', '12:34:56:78:9a:bc', []],
+  [
+    'answers only for the VIP',
+    '02:00:00:00:00:00',
+    [expect.stringContaining('a host outside the topology answers ARP')],
+  ],
+])('judges an unknown MAC address that %s', (_, macOfDirector, expected) => {
+  const neighbours = { '10.77.1.100': '12:34:56:78:9a:bc', '10.77.1.11': macOfDirector };
+  expect(found({ lb2: { vitals: (vitals) => ({ ...vitals, neighbours }) } })).toEqual(expected);
+});
