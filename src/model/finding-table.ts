@@ -156,6 +156,7 @@ export const FINDINGS = {
   'host.unreadable': [{ ...REFUSAL, takeover: 'ignore' }, 'host', 'lvsctl cannot inspect a host.'],
   'host.agent_silent': [DEFECT, 'ipvs', 'The agent does not respond.'],
   'host.table_changed': [DEFECT, 'ipvs', 'Another program has changed the IPVS table.'],
+  'host.sysctl_drifted': [DEFECT, 'host', 'A sysctl that lvsctl has set has another value.'],
   'host.differs': [DEFECT, 'host', 'A host differs from the topology.'],
   'host.unsupported': [REFUSAL, 'host', 'The system lacks something that lvsctl needs.'],
   'host.too_large': [REFUSAL, 'host', 'The configuration exceeds a limit.'],

@@ -101,7 +101,10 @@ it('takes a failed realserver out of service, and doctor names the cause', async
   await expect.poll(countWithoutWeight, WAIT).toBe('3');
   await expectAnswers({ web2: 6 });
   expect((await run(2, 'doctor')).findings).toContainEqual(
-    expect.objectContaining({ severity: 'problem', what: expect.stringMatching(/^nothing is listening .* on web1$/) }),
+    expect.objectContaining({
+      severity: 'problem',
+      what: expect.stringMatching(/^web1 fails its check .*; nothing is listening .* on web1/),
+    }),
   );
   await sh(lab(), 'web1', 'systemctl start nginx');
   await expect.poll(countWithoutWeight, WAIT).toBe('0');

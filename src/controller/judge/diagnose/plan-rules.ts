@@ -61,7 +61,12 @@ function diagnoseDrift(own: HostEvidence): Finding[] {
       ? [...listFixCommands(host, difference), `lvsctl apply --limit ${host}   # makes the fix survive a reboot`]
       : ['lvsctl apply'];
     const evidence = `${difference.name}, also shown by lvsctl plan`;
-    return createFinding('host.differs', { ...toSubject(own), evidence }, message, fixes);
+    return createFinding(
+      isDrift ? 'host.sysctl_drifted' : 'host.differs',
+      { ...toSubject(own), evidence },
+      message,
+      fixes,
+    );
   });
 }
 

@@ -1,6 +1,6 @@
 /** Gives each cause one finding for the operator to read. JSON output keeps all of them. Does no I/O. */
 
-import type { Finding } from '../../../model/finding.ts';
+import { type Finding, hasCode } from '../../../model/finding.ts';
 import { type FindingCode, SEVERITIES } from '../../../model/finding-table.ts';
 import { abbreviateNames } from '../../../model/repeated-lines.ts';
 
@@ -23,6 +23,9 @@ const SILENCE = ['state.peer_not_heard', 'agent.peer_silent'] as const;
 // biome-ignore format: one row for each cause
 const CONSEQUENCES: readonly (readonly [cause: FindingCode, hides: readonly FindingCode[], Key, Key?])[] = [
   ['state.realserver_down', ['path.realserver_unhealthy', 'path.not_listening', 'path.probe_failed'], path],
+  ['state.realserver_down', ['host.unreadable'], ({ realserver }) => `${realserver}`],
+  ['host.sysctl_drifted', ['host.sysctl_stops_traffic', 'agent.sysctl_drifted'], host],
+  ['host.sysctl_stops_traffic', ['path.answer_dropped'], service],
   ['state.no_healthy_realserver', ['agent.quorum_lost'], service],
   ['host.address_missing', [...SILENCE, 'state.fault', 'host.vrrp_fault', 'state.sync_off', 'agent.table_error'], host],
   ['host.address_missing', SILENCE, host, peer],
@@ -43,6 +46,7 @@ export function mergeFindings(findings: readonly Finding[]): MergedFinding[] {
   const toKey = (finding: Finding): string => {
     const { code, realserver, message } = finding;
     if (code.startsWith('host.') || (finding.service ?? realserver) === null) return message;
+    if (realserver !== null && finding.cause !== undefined) return finding.cause;
     if (realserver !== null) return `${code} ${code === 'state.realserver_down' ? '' : finding.service} ${realserver}`;
     // One director can have several findings with one code about a service.
     const own = `${code} ${service(finding)}`;
@@ -63,8 +67,8 @@ function isWorse(a: Finding, b: Finding): boolean {
 function absorb(cause: Finding, other: Finding): void {
   if (isWorse(other, cause)) cause.severity = other.severity;
   if (cause.hints.length === 0) cause.hints = other.hints;
-  // This one says more than the failed check does.
-  if (other.code === 'path.not_listening')
+  // These say more than the failed check does.
+  if (hasCode(other, 'path.not_listening', 'host.unreadable'))
     [cause.message, cause.hints] = [`${cause.message}; ${other.message}`, other.hints];
 }
 
