@@ -51,7 +51,7 @@ const sharedOptions: BuildOptions & { readonly metafile: true } = {
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   define: { 'process.env.NODE_ENV': '"production"', 'process.env.LVSCTL_VERSION': JSON.stringify(version) },
   external: ['*.node', 'cpu-features'],
   alias: {

@@ -25,10 +25,10 @@ function findCommand(page: string, start: string) {
   return line.replace(/ +#.*/, '');
 }
 
-/** Puts an npm release, and the pinned Node.js that the newest npm needs, where `nobody` can run them. */
+/** Puts an npm release and the pinned Node.js where `nobody` can run them. */
 async function installNpm(version: number, home: string) {
   await execa('npm', ['install', '--global', '--prefix', join(home, 'npm'), `npm@${version}`], { timeout: TIMEOUT_MS });
-  if (version >= 12) await cp(process.execPath, join(home, 'npm/bin/node'));
+  await cp(process.execPath, join(home, 'npm/bin/node'));
   return join(home, 'npm/bin');
 }
 

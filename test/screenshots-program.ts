@@ -107,7 +107,7 @@ async function captureFirstScreens(name: keyof typeof DOCS_FILES, expected: RegE
 
 /** Waits until the screen shows what is expected, and saves it. */
 async function capture(terminal: Terminal, size: TerminalSize, path: string, expected: RegExp): Promise<void> {
-  for (const deadline = performance.now() + 30_000; ; ) {
+  for (const deadline = performance.now() + 30_000; ;) {
     await pause(500);
     const screen = await terminal.screenWithColors();
     if (expected.test(stripVTControlCharacters(screen))) return await writePicture(path, screen, size);

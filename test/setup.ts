@@ -1,5 +1,5 @@
 /** All property tests of a run use one seed, which the runner prints so that a failure can be reproduced. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { inject } from 'vitest';
 
 declare module 'vitest' {

@@ -23,6 +23,7 @@ export const IMAGE_PACKAGES = [
   'socat',
   'python3',
   'libstdc++6',
+  'libatomic1',
   'ipvsadm',
   'iptables',
   'nftables',

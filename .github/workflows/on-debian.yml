@@ -24,7 +24,10 @@ jobs:
       # The tests create namespaces, and mount overlays, whose folders in /tmp cannot be on Docker's own overlay.
       options: --privileged --init --volume /tmp
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git nodejs npm
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git libatomic1
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - uses: actions/checkout@v5
         with:
           # The compatibility tests build the earlier releases.

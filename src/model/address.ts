@@ -147,8 +147,7 @@ export function formatListenAddress({ address, port, lastPort }: Ports & { reado
 
 /** A network with a prefix length, or the addresses from `first` to `last`. */
 export type AddressRange =
-  | { readonly network: Address; readonly prefixLength: number }
-  | { readonly first: Address; readonly last: Address };
+  { readonly network: Address; readonly prefixLength: number } | { readonly first: Address; readonly last: Address };
 
 /** Parses `10.0.0.1`, `10.0.0.0/8` or `10.0.0.1-10.0.0.9`. */
 export function parseAddressRange(text: string): AddressRange | undefined {

@@ -1,5 +1,7 @@
 /** Tells apart the destinations of a realserver that serves one service on several ports. */
 
+import { memoize } from './memoize.ts';
+
 /** The name under which a sorry server is listed among the realservers. No realserver can have this name. */
 export const SORRY_SERVER_NAME = 'sorry server';
 
@@ -13,17 +15,14 @@ interface Destinations {
 }
 
 /** The repeated names of each list. They are cached, because the agent asks for every destination of a large table. */
-const repeatedNames = new WeakMap<Destinations['realservers'], ReadonlySet<string>>();
+const getRepeatedNames = memoize((realservers: Destinations['realservers']): ReadonlySet<string> => {
+  const byName = Map.groupBy(realservers, ({ name }) => name);
+  return new Set([...byName].flatMap(([name, all]) => (all.length > 1 ? [name] : [])));
+});
 
 /** Returns the destination's port if its realserver has other destinations in the service, otherwise undefined. */
 export function getDistinguishingPort({ realservers }: Destinations, { name, port }: Destination): number | undefined {
-  let repeated = repeatedNames.get(realservers);
-  if (repeated === undefined) {
-    const byName = Map.groupBy(realservers, (destination) => destination.name);
-    repeated = new Set([...byName].flatMap(([key, all]) => (all.length > 1 ? [key] : [])));
-    repeatedNames.set(realservers, repeated);
-  }
-  return repeated.has(name) ? (port ?? 0) : undefined;
+  return getRepeatedNames(realservers).has(name) ? (port ?? 0) : undefined;
 }
 
 /** Returns a name that is unique within the service: `web1`, or `web1:8081` for one of several ports. */

@@ -132,7 +132,7 @@ async function startDaemon(captureCase: CaptureCase, dir: string): Promise<Stop>
 function readFrames(file: string): Buffer[] {
   const bytes = readFileSync(file);
   const frames: Buffer[] = [];
-  for (let at = 24; at + 16 <= bytes.length; ) {
+  for (let at = 24; at + 16 <= bytes.length;) {
     const length = bytes.readUInt32LE(at + 8);
     frames.push(bytes.subarray(at + 16, at + 16 + length));
     at += 16 + length;

@@ -92,7 +92,7 @@ describe('the agent', () => {
       await eventually(rate, (now) => now >= 30, 60_000);
       const seen: number[] = [];
       // Four seconds cover two updates of the kernel's rate estimator.
-      for (const untilMs = performance.now() + 4_000; performance.now() < untilMs; ) seen.push(await rate());
+      for (const untilMs = performance.now() + 4_000; performance.now() < untilMs;) seen.push(await rate());
       expect(seen.filter((candidate) => candidate < 20 || candidate > 60)).toEqual([]);
     },
   );

@@ -6,7 +6,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
@@ -228,7 +228,10 @@ async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void
 
 // The other variants differ only in the kernel's scheduler, so the seed of the run selects two of them.
 const { always, others } = Object.groupBy(VARIANTS, ({ injectsFaults }) => (injectsFaults ? 'always' : 'others'));
-const SELECTED = [...fc.sample(fc.noBias(fc.subarray(others, { minLength: 2, maxLength: 2 })), 1)[0], ...always];
+const SELECTED = [
+  ...(await fc.sample(fc.noBias(fc.subarray(others, { minLength: 2, maxLength: 2 })), 1))[0],
+  ...always,
+];
 
 describe.each(SELECTED.map((variant, index) => [variant.title, index, variant] as const))(
   'with %s',

@@ -23,7 +23,7 @@ async function install(source, npmVersion) {
   const installed = join(home, '.local/lib/node_modules/lvsctl');
   expect(output).not.toContain('EBADENGINE');
   expect(existsSync(join(installed, 'dist/native', process.arch === 'x64' ? 'arm64' : 'x64'))).toBe(false);
-  expect(await readFile(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8')).toMatch(/^ssh2 1\..*\n\nCopyright/m);
+  expect(await readFile(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8')).toMatch(/^ssh2 2\..*\n\nCopyright/m);
 
   // npm can lose its Node package during an installation from Git. The machine's own Node may be too old.
   if (source === 'git') {
@@ -42,10 +42,9 @@ async function install(source, npmVersion) {
 }
 
 it.each([
-  ['git', 10],
   ['git', 11],
   ['git', 12],
-  ['tarball', 10],
+  ['tarball', 11],
 ])('lvsctl installs from a %s source with npm %i, and has a man page', OPTIONS, install);
 
 it(

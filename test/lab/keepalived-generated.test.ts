@@ -23,7 +23,7 @@ it('60 generated files differ from keepalived only with a note', { timeout: 1_20
   const compare = async (text) => compareWithKeepalived(text, await askKeepalived(text));
   const counts = { equal: 0, facts: 0, factsWithoutLosses: 0 };
   for (let seed = inject('seed'); seed < inject('seed') + 60; seed++) {
-    const text = generateConfig(seed);
+    const text = await generateConfig(seed);
     const whole = await compare(text);
     expect(whole.facts.length, `keepalived did not start with seed ${seed}`).toBeGreaterThan(10);
     expect.soft([...whole.questions, ...whole.unexplained, ...whole.unreported], `seed ${seed}:\n${text}`).toEqual([]);

@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
@@ -118,14 +118,14 @@ async function expectDrainsInStatus(): Promise<void> {
 }
 
 /** Returns random delays, derived from the seed of the test run. */
-function sampleDelays(count: number, latestMs: number): number[] {
+function sampleDelays(count: number, latestMs: number) {
   return fc.sample(fc.noBias(fc.nat(latestMs)), count);
 }
 
 /** Kills `lvsctl maintain` at random times, then lets a final run complete. */
 async function maintainWithKills(hosts: readonly Machine[], kills: number): Promise<void> {
   const before = await readBootIds(hosts);
-  for (const afterMs of sampleDelays(kills, MAX_KILL_DELAY_MS)) {
+  for (const afterMs of await sampleDelays(kills, MAX_KILL_DELAY_MS)) {
     const running = startLvsctl(lab(), maintainArgs(hosts));
     await Promise.race([running.ended, pause(afterMs)]);
     running.kill();
@@ -173,7 +173,7 @@ describe('lvsctl maintain', { timeout: 1_200_000 }, () => {
 
   it('converges after a host loses power at a random time', async () => {
     await waitUntilStable();
-    const delays = sampleDelays(2, MAX_POWER_OFF_DELAY_MS);
+    const delays = await sampleDelays(2, MAX_POWER_OFF_DELAY_MS);
     for (const host of ['web1', 'lb1'] as const) await maintainWithPowerLoss(host, delays.pop(), '/root/maintained');
   });
 });

@@ -25,7 +25,7 @@ import {
 import { type PlannedAction, planActions } from './operator/plan-actions.ts';
 
 const lab = labForTests({ fresh: true });
-const ACTIONS = planActions(12, inject('seed'));
+const ACTIONS = await planActions(12, inject('seed'));
 const REQUEST_TIMEOUT_MS = 5_000;
 /** A killed run holds the cluster lock until its shells on the directors have ended. */
 const LOCK_WAIT = ['--lock-wait', '60s'];

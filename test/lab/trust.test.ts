@@ -6,7 +6,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
@@ -118,7 +118,7 @@ describe('an apply', { timeout: 900_000 }, () => {
   });
 });
 
-describe('an apply that is interrupted at a random time', { timeout: 900_000 }, () => {
+describe('an apply that is interrupted at a random time', { timeout: 900_000 }, async () => {
   const interruptions = {
     'lvsctl is killed': async (running: ReturnType<typeof startLvsctl>) => running.kill(),
     'the connection is cut': async (running: ReturnType<typeof startLvsctl>) =>
@@ -131,7 +131,7 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
   };
   const cases = Object.keys(interruptions);
   /** The time of each interruption, in thousandths of a full apply. Derived from the seed of the test run. */
-  const moments = fc.sample(fc.noBias(fc.nat(1000)), cases.length);
+  const moments = await fc.sample(fc.noBias(fc.nat(1000)), cases.length);
   /** The duration of a full apply, measured on one that is not interrupted. */
   let applyDurationMs = 0;
 

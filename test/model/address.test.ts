@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Address,
@@ -70,8 +70,8 @@ describe('address', () => {
     expect(() => addressFromBytes(new Uint8Array(5))).toThrow('an address has 4 or 16 bytes, not 5');
   });
 
-  it('survives a round trip', () => {
-    fc.assert(
+  it('survives a round trip', async () => {
+    await fc.assert(
       fc.property(anyAddress, (value) => {
         expect(addressFromBytes(addressToBytes(value))).toBe(value);
         expect(parseAddress(value)).toBe(value);

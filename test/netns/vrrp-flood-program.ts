@@ -25,7 +25,7 @@ const socket = openVrrpNetwork({ rawio, addresses, clock }).open(
 );
 
 const random = seededRandom(7);
-for (let count = 0; count < 40_000; ) {
+for (let count = 0; count < 40_000;) {
   const { payload } = fuzzPacket({ name: 'version 3', setup, peer: source }, random);
   const destination = count % 2 === 0 ? group : target;
   if (isValidPacket(setup, { payload, source, destination, ttl: 255 })) continue;

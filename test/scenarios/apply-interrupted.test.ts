@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { HEADER_MARK, MANAGED_PATHS } from '../../src/controller/host/desired/managed-file.ts';
 import { acquireLock } from '../../src/controller/reach/lock.ts';
@@ -46,7 +46,7 @@ async function expectIntactFiles(): Promise<void> {
   }
 }
 
-describe('lvsctl apply', { tags: ['hosts'] }, () => {
+describe('lvsctl apply', { tags: ['hosts'] }, async () => {
   beforeAll(async () => {
     cluster = await SystemdCluster.start();
     const result = await cluster.lvsctl('apply', cluster.writeNextTopology(), '--yes').ended;
@@ -146,7 +146,7 @@ describe('lvsctl apply', { tags: ['hosts'] }, () => {
     await expectConverges(path);
   });
 
-  const killPoints = fc.sample(
+  const killPoints = await fc.sample(
     fc.record({
       /** When to kill, as a percentage of the time between the plan and the end of the run. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),

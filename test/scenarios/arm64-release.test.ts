@@ -18,7 +18,7 @@ it.runIf(process.arch === 'x64')('the arm64 release starts and loads its addon',
   const archive = await packRelease(await buildRelease('arm64'), true);
   await execa('sh', ['-c', UNPACK_SCRIPT, archive.path, folder]);
   await execa('sha256sum', ['-c', '--quiet', 'manifest'], { cwd: folder });
-  const packages = await unpackPackages(['qemu-user', 'libstdc++6-arm64-cross']);
+  const packages = await unpackPackages(['qemu-user', 'libstdc++6-arm64-cross', 'libatomic1-arm64-cross']);
   const emulate = (...argv: string[]) =>
     execa(
       'qemu-aarch64',

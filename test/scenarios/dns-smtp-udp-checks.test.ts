@@ -9,7 +9,7 @@ import { CheckTargetServer, runCheck } from './check-target-server.ts';
 
 describe('dns, against unbound', { tags: ['namespaces', 'unbound'] }, () => {
   const LONG = Array.from({ length: 12 }, (_, index) => `${index}`.padEnd(100, 'x'));
-  const CONFIG = (port: number): string => `server:
+  const buildConfig = (port: number): string => `server:
   interface: 127.0.0.1@${port}
   username: ""
   chroot: ""
@@ -44,7 +44,7 @@ remote-control:
   let server: CheckTargetServer;
   beforeAll(async () => {
     server = await CheckTargetServer.start(
-      { command: 'unbound -d -c conf', config: CONFIG },
+      { command: 'unbound -d -c conf', config: buildConfig },
       async (port) => (await runCheck(dns('example', 'SOA', null, 1_000), port)) === 'passed',
     );
   });

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
@@ -87,7 +87,7 @@ async function countStarts(web: number, number: number): Promise<string> {
   return steps[0]?.stdout.trim() ?? '';
 }
 
-describe('lvsctl maintain', { tags: ['hosts'] }, () => {
+describe('lvsctl maintain', { tags: ['hosts'] }, async () => {
   it('finishes and undrains the current host on Ctrl-C, then stops', async () => {
     const { command, number, finish } = createBlockingCommand();
     const running = lvsctl('maintain', 'web1', 'web2', '--run', command);
@@ -160,7 +160,7 @@ describe('lvsctl maintain', { tags: ['hosts'] }, () => {
     );
   });
 
-  const killPoints = fc.sample(
+  const killPoints = await fc.sample(
     fc.record({
       /** When to kill, as a percentage of FULL_RUN_MS. */
       at: fc.noBias(fc.integer({ min: 0, max: 100 })),

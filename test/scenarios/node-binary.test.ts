@@ -45,7 +45,7 @@ it.each([
   expect(existsSync(join(folder, 'lvsctl/node', NODE_SHA256[other]))).toBe(false);
 });
 
-it("runs on the machine's Node 24 if npm installed none, and explains what to do without one", async () => {
+it("runs on the machine's Node 26 if npm installed none, and explains what to do without one", async () => {
   const root = join(folder, 'package');
   cpSync(join(ROOT, 'bin/lvsctl'), join(root, 'bin/lvsctl'));
   symlinkSync(join(ROOT, 'dist'), join(root, 'dist'));
@@ -56,6 +56,6 @@ it("runs on the machine's Node 24 if npm installed none, and explains what to do
   expect(await start(`${tools}:${dirname(process.execPath)}`)).toMatchObject({ exitCode: 0, stderr: '' });
   expect(await start(tools)).toMatchObject({
     exitCode: 5,
-    stderr: expect.stringContaining('Put Node.js 24 into PATH'),
+    stderr: expect.stringContaining('Put Node.js 26 into PATH'),
   });
 });

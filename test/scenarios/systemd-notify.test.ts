@@ -16,7 +16,7 @@ function captureDatagrams(path: string, send: () => void): string[] {
   send();
   const into = new Uint8Array(200);
   const lines: string[] = [];
-  for (let length = 0; length >= 0; ) {
+  for (let length = 0; length >= 0;) {
     length = rawio.recvmsg(fd, into, null, null, 0);
     if (length >= 0) lines.push(Buffer.from(into.subarray(0, length)).toString());
   }

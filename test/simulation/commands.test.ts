@@ -201,9 +201,9 @@ describe('maintain', () => {
   });
 
   it('undoes its drain at once if the role moves to the host', async () => {
-    const useStandby = ({ services }) => delete services.web.realservers[2].standby;
+    const promoteStandby = ({ services }) => delete services.web.realservers[2].standby;
     const { ends, failingS } = await play(
-      { hasPools: true, edits: [useStandby] },
+      { hasPools: true, edits: [promoteStandby] },
       { type: 'maintain', machines: ['web3'] },
       switchOver(2),
     );

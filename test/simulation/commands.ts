@@ -6,7 +6,7 @@
  * A *job* is `{listArguments, isDone, undo}`. The arguments follow the newest topology, and are undefined if it lacks
  * the hosts. `isDone` says whether the cluster is as exit code 0 claims. `onEnd` follows the first run.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
 import { anyEdits, editTopology, findValidConfig, makeTypo, newWeight } from './edits.ts';
 import { INTERRUPTIONS } from './lvsctl.ts';

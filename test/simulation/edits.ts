@@ -1,5 +1,5 @@
 /** Makes random, valid edits to a topology. The same edits build a cluster and change it later. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { getCompanions, isSettable, KEYS, listValues } from './keys.ts';
 import { createRandom } from './random.ts';

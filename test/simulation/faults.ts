@@ -3,7 +3,7 @@
  * must move nothing, and `isShared` those that all directors see. `needs` names the setting without which the fault
  * cannot happen.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { COMMANDS } from './commands.ts';
 
 const director = fc.integer({ min: 1, max: 4 });

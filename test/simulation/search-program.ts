@@ -4,7 +4,7 @@
  * such stories without shrinking them.
  */
 import { parseArgs } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyStory, playStory } from './story.ts';
 
 const options = { log: { type: 'boolean' }, all: { type: 'boolean' } } as const;
@@ -21,13 +21,16 @@ const withCommands = new Set();
 /** Returns the shortest story that fast-check finds for the same promise, or undefined if this one breaks none. */
 async function search(seed) {
   let promise: number | undefined;
-  const property = fc.asyncProperty(anyStory, async (story) => {
+  const property = fc.property(anyStory, async (story) => {
     const { broken, cluster } = await playStory(story);
     if (cluster.isProvisioned) withCommands.add(seed);
     promise ??= broken?.promise;
     return broken === undefined || broken.promise !== promise;
   });
-  return (await fc.check(property, { seed, numRuns: 1, unbiased: true, endOnFailure: values.all })).counterexample?.[0];
+  const details = Promise.withResolvers();
+  const plugins = [fc.unbiased(), () => ({ onAllRunsComplete: details.resolve })];
+  await fc.assert(property, { seed, numRuns: 1, endOnFailure: values.all, noDefaultPlugins: true, plugins });
+  return (await details.promise).counterexample?.[0];
 }
 
 let [seed, failures] = [first, 0];

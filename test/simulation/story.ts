@@ -1,6 +1,6 @@
 /** A story is a cluster and a list of faults. Playing it gives the same result every time. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Cluster } from './cluster.ts';
 import { COMMANDS } from './commands.ts';
 import { anyEdits } from './edits.ts';

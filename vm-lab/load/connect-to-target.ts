@@ -30,14 +30,7 @@ export function dial(target: Target, ready: () => void): Socket {
 }
 
 export type FailureCause =
-  | 'timeout'
-  | 'refused'
-  | 'reset'
-  | 'unreachable'
-  | 'closed'
-  | 'stalled'
-  | `status ${number}`
-  | (string & {});
+  'timeout' | 'refused' | 'reset' | 'unreachable' | 'closed' | 'stalled' | `status ${number}` | (string & {});
 
 const CAUSES: Readonly<Record<string, FailureCause>> = {
   ECONNREFUSED: 'refused',

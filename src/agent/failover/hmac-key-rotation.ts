@@ -68,7 +68,7 @@ export class KeyRotator {
     this.#stored = stored;
     if (renames.size > 0) this.#save(withRenamedKeys(this.#states, renames));
     for (const { name } of listLocalInstances(this.#stored))
-      this.#changedAtMs.set(name, this.#changedAtMs.get(name) ?? this.#options.clock.now());
+      this.#changedAtMs.getOrInsert(name, this.#options.clock.now());
     this.#update((state, instance) => startRotation(state, getHmacSettings(instance)));
   }
 

@@ -22,7 +22,7 @@ export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlyS
   const [{ nowMs, wallMs, vrrp, table }, { all: peers, startedMs }] = [view, view.peers];
   const heard = listHeardPeers(view);
   const [samples, neighbours] = [new Map<string, PacketSample | null>(), new Map<string, boolean>()];
-  const sample = (device: string) => readOnce(samples, device, links.clientTraffic.sample);
+  const sample = (device: string) => samples.getOrInsertComputed(device, links.clientTraffic.sample);
   const asked = new Set<Address>();
   let interfaces: ReadonlyMap<Address, string> | undefined;
   let services: Map<string | number, ServiceEntry[]> | undefined;
@@ -38,7 +38,7 @@ export function observe(view: AgentView, links: LinkSigns, unresolved: ReadonlyS
     samples,
     asked,
     sample,
-    hasNeighbours: (device: string) => readOnce(neighbours, device, links.hasNeighbours),
+    hasNeighbours: (device: string) => neighbours.getOrInsertComputed(device, links.hasNeighbours),
     /** Lists the members on whose network the peers do not answer. With services, the health checks watch the networks. */
     listSevered: ({ members, serviceIds }: LocalGroup): LocalInstance[] =>
       (serviceIds.length === 0 && members.length > 1 ? members : []).filter(({ sharesNetwork, peerAddresses }) => {
@@ -81,9 +81,4 @@ function findVipInterfaces({ stored }: AgentView, links: LinkSigns): ReadonlyMap
     // The MASTER keeps its priority, and the next update asks again.
     return new Map();
   }
-}
-
-function readOnce<Value>(known: Map<string, Value>, device: string, read: (device: string) => Value): Value {
-  if (!known.has(device)) known.set(device, read(device));
-  return known.get(device) as Value;
 }

@@ -136,7 +136,7 @@ export class HashTableKeeper {
   }
 
   #record(service: string, key: string, hashWeight: number): void {
-    this.#known.set(service, (this.#known.get(service) ?? new Map()).set(key, hashWeight));
+    this.#known.getOrInsert(service, new Map()).set(key, hashWeight);
   }
 
   #save(): void {

@@ -34,7 +34,7 @@ export const listSystemTablePages: ListTablePages = async function* ({ withOrigi
   const file = await open(withOrigin ? `${CONNECTION_TABLE}_sync` : CONNECTION_TABLE);
   const buffer = Buffer.alloc(CHUNK_BYTES);
   try {
-    for (let rest = ''; ; ) {
+    for (let rest = ''; ;) {
       const { bytesRead } = await file.read(buffer, 0, buffer.length, null);
       if (bytesRead === 0) return;
       const lines = (rest + buffer.toString('latin1', 0, bytesRead)).split('\n');

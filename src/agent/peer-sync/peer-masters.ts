@@ -26,7 +26,7 @@ export class PeerMasters {
 
   update({ director, lastMessage }: Peer): void {
     if (lastMessage === null) return;
-    if (!this.#firstSeenMs.has(director)) this.#firstSeenMs.set(director, lastMessage.atMs);
+    this.#firstSeenMs.getOrInsert(director, lastMessage.atMs);
     for (const address of lastMessage.masters) this.#claimedMs.set(address, lastMessage.atMs);
   }
 

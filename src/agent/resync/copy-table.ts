@@ -85,7 +85,7 @@ class TableCopy {
 
   async run(expectedSize: number): Promise<void> {
     const { channel, onProgress } = this.#options;
-    for (let [passes, size] = [0, expectedSize]; ; ) {
+    for (let [passes, size] = [0, expectedSize]; ;) {
       channel.send({ type: 'next' });
       const batch = await channel.receive(batchSchema);
       const found = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);

@@ -14,8 +14,7 @@ export interface BlockRecord {
 
 /** The packets of a balanced service: those for a listener, where port 0 means any port, or those with a mark. */
 export type BlockedTraffic =
-  | (Ports & { readonly address: Address; readonly protocol: 'tcp' | 'udp' | 'sctp' })
-  | { readonly mark: number };
+  (Ports & { readonly address: Address; readonly protocol: 'tcp' | 'udp' | 'sctp' }) | { readonly mark: number };
 
 /** Drops the `traffic` of one address family if it comes from one of the `networks`. No list is empty but `exempt`. */
 export interface BlockRules {

@@ -106,7 +106,7 @@ function writeEntry(writer: Writer, type: number, size: number, entry: SyncEntry
 export function decodeSyncMessage(syncId: number, message: Uint8Array): SyncEntry[] {
   if (message.length < HEADER_LENGTH || (syncId !== 0 && message[1] !== syncId) || message[5] !== VERSION) return [];
   const entries: SyncEntry[] = [];
-  for (let at = HEADER_LENGTH; at + IPV4.size <= message.length; ) {
+  for (let at = HEADER_LENGTH; at + IPV4.size <= message.length;) {
     const reader = new Reader(message.subarray(at));
     const [type, protocol, size] = [reader.u8(), PROTOCOL_NAMES.get(reader.u8()), reader.u16()];
     const isIpv4 = type === IPV4.type;

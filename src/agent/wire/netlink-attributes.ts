@@ -137,7 +137,7 @@ export class Attributes {
    */
   constructor(bytes: Uint8Array, start: number, end: number) {
     this.#bytes = bytes;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const length = at + 4 <= end ? getU16(bytes, at) : 0;
       if (length < 4 || at + length > end) {
         throw new MalformedError(

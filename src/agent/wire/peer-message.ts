@@ -254,7 +254,7 @@ function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
     const [type, length] = [reader.u8(), reader.u16()];
     if (length > reader.remaining) break;
     const bytes = reader.bytes(length);
-    if (!parts.has(type)) parts.set(type, bytes);
+    parts.getOrInsert(type, bytes);
   }
   return parts;
 }

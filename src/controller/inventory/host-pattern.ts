@@ -186,7 +186,7 @@ function compileRegex(text: string): RegExp | undefined {
 function compileGlob(text: string): RegExp | undefined {
   const source = text.replace(/\[(!?)(\]?[^\]]*)\]|[\s\S]/g, (piece, not?: string, inside?: string) => {
     if (inside !== undefined) return `[${not ? '^' : ''}${inside.replace(/[\\\][^]/g, '\\$&')}]`;
-    return piece === '*' ? '.*' : piece === '?' ? '.' : piece.replace(/[\\^$.|+()[\]{}/]/g, '\\$&');
+    return piece === '*' ? '.*' : piece === '?' ? '.' : RegExp.escape(piece);
   });
   try {
     return new RegExp(`^${source}$`, 's');

@@ -14,8 +14,7 @@ import { type InventoryFile, isEncrypted, type VariableSources } from './vars-fi
 import { parseYamlInventory } from './yaml-inventory.ts';
 
 export type LoadedInventory =
-  | { readonly inventory: Inventory; readonly warnings: readonly Problem[] }
-  | { readonly problems: readonly Problem[] };
+  { readonly inventory: Inventory; readonly warnings: readonly Problem[] } | { readonly problems: readonly Problem[] };
 
 /**
  * Merges several files into one inventory. Later files override earlier ones.

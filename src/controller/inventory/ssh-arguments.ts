@@ -58,5 +58,5 @@ function addOption(
   const keyword = name?.toLowerCase();
   if (keyword === undefined) problems.push('-o needs a keyword and a value');
   else if (!OWN_KEYWORDS.has(keyword)) others.push('-o', value);
-  else if (!options.has(keyword)) options.set(keyword, rest);
+  else options.getOrInsert(keyword, rest);
 }

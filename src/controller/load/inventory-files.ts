@@ -74,8 +74,7 @@ export function openVarsFolder(folder: string): VarsFolder {
   const listings = new Map<string, ReadonlySet<string>>();
   return (kind, name) => {
     const path = join(folder, kind);
-    const entries = listings.get(kind) ?? new Set(isFolder(path) ? listFolder(path) : []);
-    listings.set(kind, entries);
+    const entries = listings.getOrInsertComputed(kind, () => new Set(isFolder(path) ? listFolder(path) : []));
     const extension = VARS_EXTENSIONS.find((end) => entries.has(name + end));
     return extension === undefined ? [] : readVarsFiles(join(path, name + extension), true);
   };

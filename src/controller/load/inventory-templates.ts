@@ -52,9 +52,7 @@ export function createEvaluator(inventory: Inventory, playbook: PlaybookContext 
       if (magic !== undefined) return magic;
       const layer = [extraVars, host.vars].find((candidate) => Object.hasOwn(candidate, name));
       if (layer === undefined) return findFunction(name);
-      const key = `${host.name} ${name}`;
-      if (!values.has(key)) values.set(key, expand(host, name, layer[name]));
-      return values.get(key);
+      return values.getOrInsertComputed(`${host.name} ${name}`, () => expand(host, name, layer[name]));
     };
 
   return (host, name) => {

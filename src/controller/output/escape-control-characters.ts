@@ -1,7 +1,4 @@
-/**
- * Escapes control characters in text from hosts and files, so that a terminal displays escape sequences instead of
- * executing them.
- */
+/** Escapes control characters in text from hosts and files, so that a terminal does not execute them. */
 
 /** Matches control characters other than newline and tab, and the Unicode marks that change the text direction. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters

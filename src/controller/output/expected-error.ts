@@ -1,6 +1,4 @@
-/**
- * An expected error, caused by user input or the environment. It is printed as a short message, without a stack trace.
- */
+/** An error of the input or the environment. It is printed without a stack trace. */
 import type { ExitCode } from './exit-code.ts';
 
 export class Failure extends Error {

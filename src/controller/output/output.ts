@@ -105,10 +105,7 @@ function detectCapabilities(color: boolean, env: OutputStreams['env']): Terminal
 const failedSinks = new WeakSet<Sink>();
 const watchedSinks = new WeakSet<Sink>();
 
-/**
- * Returns a function that writes to the stream. After the stream has failed (EPIPE, full disk), the function silently
- * discards all output, because there is nowhere to report the error.
- */
+/** After the stream has failed (EPIPE, full disk), output is discarded: there is nowhere to report the error. */
 function createSafeWriter(sink: Sink): (text: string) => void {
   if (!watchedSinks.has(sink)) {
     watchedSinks.add(sink);

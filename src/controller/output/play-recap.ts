@@ -1,7 +1,4 @@
-/**
- * Formats the PLAY RECAP summary with the same columns as Ansible, because operators and scripts search the output for
- * these columns.
- */
+/** Formats the PLAY RECAP with Ansible's columns, because scripts search for them. */
 import type { Style } from './style.ts';
 
 export interface HostRecap {

@@ -22,11 +22,7 @@ export interface Progress {
   end(): void;
 }
 
-/**
- * A function that creates a progress display for an interactive terminal. Callers can pass one to replace the default
- * display, which erases its lines when it ends. For example, the display in tui/host-progress-table.ts leaves them on the
- * screen.
- */
+/** Replaces the default display of a terminal, which erases its lines when it ends. */
 export type LiveProgressFactory = (output: Output) => Progress;
 
 export interface ProgressOptions {
@@ -45,10 +41,7 @@ export function isLive({ interactive, screen }: Output): boolean {
   return interactive && !screen.screenReader;
 }
 
-/**
- * Wraps `progress` so that each update is also written to the run log file. `lvsctl top` reads that file, so it can
- * show the progress in another terminal.
- */
+/** Also writes each update to the run log, from which `lvsctl top` shows it in another terminal. */
 function withRunLog(progress: Progress): Progress {
   return {
     doing: (host, what) => {

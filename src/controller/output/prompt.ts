@@ -118,9 +118,7 @@ interface InputLine {
   readonly end?: 'entered' | 'interrupted';
 }
 
-/**
- * Applies one key press to the input line and returns the new line. Key presses are ignored after the input has ended.
- */
+/** Key presses are ignored after the input has ended. */
 function applyKey(line: InputLine, key: string): InputLine {
   if (line.end !== undefined) return line;
   switch (key) {

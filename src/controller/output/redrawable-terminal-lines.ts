@@ -1,10 +1,7 @@
 /** Lines at the bottom of the terminal output that are redrawn in place. Other output is printed above them. */
 import type { Sink } from '../system.ts';
 
-/**
- * ANSI escape sequences that erase to the end of the screen and control line wrapping (DECAWM). Wrapping is switched
- * off so that each line takes exactly one row.
- */
+/** Line wrapping (DECAWM) is switched off, so that each line takes exactly one row. */
 const ERASE_BELOW = '\x1b[J';
 const NO_WRAP = '\x1b[?7l';
 const WRAP = '\x1b[?7h';
@@ -39,10 +36,7 @@ export class LiveLines {
     return this.#lines.length > 0;
   }
 
-  /**
-   * The maximum number of redrawable lines. They must fit on the screen, because the cursor cannot reach lines that
-   * have scrolled off the top.
-   */
+  /** The lines must fit on the screen, because the cursor cannot reach those that have scrolled off. */
   get room(): number {
     return Math.max(1, (this.#sink.rows || 24) - 2);
   }

@@ -2,10 +2,7 @@
 import { EXIT, type ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
-/**
- * Any error that has an exit code and hints, such as Failure or an SSH connection failure. Such errors are recognized
- * by their fields, not by their class.
- */
+/** An error with an exit code and hints. It is recognized by its fields, not by its class. */
 export interface ExpectedError extends Error {
   readonly code: ExitCode;
   readonly hints: readonly string[];
@@ -42,10 +39,7 @@ export function reportError(error: unknown, output: Output): ExitCode {
   return EXIT.unexpected;
 }
 
-/**
- * Reports an error that reached the top level of the program, and returns the exit code. The options may not have been
- * parsed yet, so -v and --no-color are read directly from argv.
- */
+/** Returns the exit code. The options may not be parsed yet, so -v and --no-color are read from argv. */
 export function reportFailure(error: unknown, argv: readonly string[]): ExitCode {
   const end = argv.indexOf('--');
   const args = end === -1 ? argv : argv.slice(0, end);

@@ -1,12 +1,7 @@
-/**
- * Text colours, named after their meaning. Uses only the 16 basic colours, which follow the terminal's light or dark
- * theme.
- */
+/** Text colours, named after their meaning. The 16 basic colours follow the terminal's theme. */
 import { styleText } from 'node:util';
 
-/**
- * Functions that colour text according to its meaning. Each function returns the text unchanged if colour is disabled.
- */
+/** Each function returns the text unchanged if colour is disabled. */
 export interface Style {
   added(text: string): string;
   changed(text: string): string;
@@ -35,10 +30,7 @@ export function createStyle(color: boolean): Style {
   };
 }
 
-/**
- * Returns true if output should be coloured. Colour is used only on a terminal. The --no-color option or a non-empty
- * NO_COLOR variable (no-color.org) disables colour.
- */
+/** Only a terminal gets colour, unless --no-color or a non-empty NO_COLOR (no-color.org) forbids it. */
 export function shouldUseColor(
   isTty: boolean,
   allowed: boolean,
@@ -47,9 +39,7 @@ export function shouldUseColor(
   return isTty && allowed && !env['NO_COLOR'] && env['TERM'] !== 'dumb';
 }
 
-/**
- * Whether the terminal uses UTF-8, according to the locale (see locale(7)). If no locale is set, the C locale applies.
- */
+/** Without a locale, the C locale applies (locale(7)). */
 export function isUtf8Locale(env: Readonly<Record<string, string | undefined>>): boolean {
   return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

@@ -27,10 +27,7 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
   return rows.map(line).join('\n');
 }
 
-/**
- * Returns the display width of a cell by counting code points. This is accurate enough, because these tables contain
- * only ASCII names and addresses.
- */
+/** Counting code points is enough, because these tables hold only ASCII names and addresses. */
 function getVisibleWidth(cell: string): number {
   return [...stripVTControlCharacters(cell)].length;
 }

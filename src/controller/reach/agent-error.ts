@@ -1,10 +1,7 @@
 /** Extracts the error from an agent's HTTP response. */
 import { parseRawHttpResponse } from '../host/facts/http-response.ts';
 
-/**
- * Parses the raw HTTP response that a shell script on a director received from the agent. Returns the error message, or
- * null if the request succeeded.
- */
+/** Returns the error message in an agent's raw HTTP response, or null if the request succeeded. */
 export function parseAgentError(output: string): string | null {
   const response = parseRawHttpResponse(output);
   if (response === null) return 'no response';

@@ -6,10 +6,7 @@ import { getSystem } from '../system.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import type { PoolSource } from './director-pool.ts';
 
-/**
- * How long the other hosts may take to connect after the first host has connected. An SSH handshake with a healthy host
- * takes at most a second, even over a long distance.
- */
+/** A handshake with a healthy host takes at most a second, even over a long distance. */
 const GRACE_MS = 5_000;
 
 /** Returns the hosts and the `connect` function of an urgent command. */

@@ -1,21 +1,13 @@
-/**
- * Sends the same request to all directors and polls their states. If a director fails, the failure is recorded and that
- * director is no longer contacted.
- */
+/** Sends one request to all directors and polls their states. A director that fails is recorded and left out. */
 import type { AgentState } from '../../model/status/agent-state.ts';
 import type { DirectorAgent } from './director-agent.ts';
 import { HostError, type HostFailure, toHostFailure } from './host-failure.ts';
 import { type PollClock, pollUntil } from './poll-clock.ts';
 
-/**
- * How long an agent may be unresponsive before its director counts as failed. An agent restart takes much less time.
- */
+/** After this silence, a director counts as failed. An agent restarts much faster. */
 const AGENT_TIMEOUT_MS = 30_000;
 
-/**
- * How long a change may take to appear in a director's state. The agent updates the kernel before it responds, so any
- * error is reported within this time.
- */
+/** The agent updates the kernel before it responds, so its state shows a change or an error within this time. */
 const CONFIRMATION_TIMEOUT_MS = 5_000;
 const CONFIRMATION_POLL_MS = 250;
 
@@ -26,10 +18,7 @@ export function computeEndTime(states: readonly AgentState[], forMs: number | nu
 
 /** A director that rejected the request or stopped responding later. */
 export interface DirectorFailure extends HostFailure {
-  /**
-   * Whether the director acknowledged the request. If so, the request stays in effect on that director despite the
-   * failure.
-   */
+  /** An acknowledged request stays in effect despite the failure. */
   readonly knows: boolean;
   /** Set if the director's agent is too old for the request, so that repeating the request would not help. */
   readonly isUnsupported?: boolean;
@@ -171,10 +160,7 @@ export class DirectorBroadcast {
     this.fail(director, error, knows);
   }
 
-  /**
-   * Handles an error from polling a director. An error from the agent is tolerated for a while, because the agent may
-   * be restarting. If the connection is broken, the director counts as failed immediately.
-   */
+  /** An agent's error is tolerated for a while, because it may be restarting. A broken connection is not. */
   #handlePollError(director: string, error: unknown): void {
     const nowMs = this.#time.now();
     const sinceMs = this.#unresponsive.get(director)?.sinceMs ?? nowMs;

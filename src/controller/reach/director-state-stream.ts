@@ -1,7 +1,4 @@
-/**
- * Monitors a director for long periods. The agent streams its state over one connection. If the connection breaks or
- * times out, it is reopened, with no limit on retries.
- */
+/** Streams a director's state over one connection, which is reopened without limit. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
@@ -58,10 +55,7 @@ export class LiveDirector {
     this.#everyMs = options.everyMs;
   }
 
-  /**
-   * The SSH connection to the director, which callers can use for their own requests. null while the director is
-   * unreachable.
-   */
+  /** Callers may use it for their own requests. null while the director is unreachable. */
   get connection(): Connection | null {
     return this.#connection;
   }

@@ -1,7 +1,4 @@
-/**
- * Streams one director's events over a dedicated connection. After a disconnect it reconnects and resumes from the last
- * event.
- */
+/** Streams one director's events over a connection of its own, and resumes after a disconnect. */
 
 import { addAbortListener } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -18,10 +15,7 @@ const MAX_RETRY_DELAY_MS = 15_000;
 
 export interface EventListener {
   readonly onEvent: (event: AgentEvent) => void;
-  /**
-   * Called when the event stream is lost. The callback is not called again until the stream has been restored and is
-   * lost once more.
-   */
+  /** Called once for each loss of the stream. */
   readonly onLost: (failure: HostFailure) => void;
   readonly onBack: () => void;
 }

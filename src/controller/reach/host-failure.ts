@@ -42,10 +42,7 @@ export class FatalHostError extends Error {
   }
 }
 
-/**
- * Converts an error to a HostFailure. The exit code in the error's `code` property determines the kind of failure: see
- * EXIT_CODES. Any other error gets the kind `failed`.
- */
+/** The exit code in the error's `code` decides the kind (EXIT_CODES). Any other error is `failed`. */
 export function toHostFailure(host: string, error: unknown): HostFailure {
   const { code, hints } = error as { readonly code?: unknown; readonly hints?: unknown };
   const message = error instanceof Error ? error.message : String(error);

@@ -178,10 +178,7 @@ export async function breakLock(connection: Connection): Promise<void> {
   if (failed) throw new HostError(connection.host.name, `cannot remove the lock: ${extractErrorCause(failed.stderr)}`);
 }
 
-/**
- * Removes stale locks from the hosts that had a lock when their state was read. Errors are ignored, because the next
- * attempt to acquire the lock also removes a stale lock.
- */
+/** Errors are ignored, because the next attempt to acquire the lock also removes a stale one. */
 export async function removeStaleLocks(snapshots: readonly HostSnapshot[]): Promise<void> {
   const locked = snapshots.flatMap((snapshot) =>
     'facts' in snapshot && snapshot.facts.isLocked ? [snapshot.connection] : [],

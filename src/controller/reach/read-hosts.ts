@@ -32,19 +32,13 @@ export type HostSnapshot =
 export interface ReadOptions {
   readonly connect: Connect;
   readonly signal?: AbortSignal;
-  /**
-   * The hash of the agent release for the controller's CPU architecture. A director that already has this release needs
-   * no upload, so the checks that prepare an upload are skipped there.
-   */
+  /** The release for the controller's architecture. A director that has it needs no checks for an upload. */
   readonly release: Promise<string | null>;
   /** If set, the directors' records are read in the same round trip, and checked with this digest. */
   readonly recordsDigest?: Digest | undefined;
 }
 
-/**
- * Connects to all hosts in parallel and reads their current state. The SSH transport limits the number of concurrent
- * handshakes. Host errors are returned, not thrown.
- */
+/** Reads all hosts in parallel, as far as the transport allows. Host errors are returned, not thrown. */
 export async function readHosts(targets: readonly Target[], options: ReadOptions): Promise<HostSnapshot[]> {
   return Promise.all(targets.map((target) => readHost(target, options)));
 }
@@ -71,10 +65,7 @@ async function readHost(
   }
 }
 
-/**
- * Reads the current state of the hosts again, because it may have changed. Hosts that failed the first time are not
- * retried.
- */
+/** Hosts that failed the first time are not retried. */
 export async function rereadHosts(snapshots: readonly HostSnapshot[], release: string | null): Promise<HostSnapshot[]> {
   return Promise.all(snapshots.map((own) => ('failure' in own ? own : readFacts(own.target, own.connection, release))));
 }

@@ -39,9 +39,8 @@ export function parseIptablesFilter(
   for (const line of lines) {
     const [, command, chain, rest = ''] = /^-([NA]) (\S+)(.*)$/.exec(line) ?? [];
     if (chain === undefined) continue;
-    const rules = chains.get(chain) ?? [];
+    const rules = chains.getOrInsert(chain, []);
     if (command === 'A') rules.push(...parseRule(parseOptions(splitWords(rest))));
-    chains.set(chain, rules);
   }
   const families: readonly Family[] = [program.startsWith('ip6') ? 6 : 4];
   const table = base === 'PREROUTING' ? 'raw' : 'filter';

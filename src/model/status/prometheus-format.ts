@@ -30,7 +30,7 @@ function formatFamily({ name, type, help, samples }: MetricFamily): string {
   const series = new Map<string, number>();
   for (const { labels, value } of samples) {
     const text = formatLabels(labels);
-    if (!series.has(text)) series.set(text, value);
+    series.getOrInsert(text, value);
   }
   const lines = [...series].map(([labels, value]) => `${name}${labels} ${formatValue(value)}\n`);
   return `# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n# TYPE ${name} ${type}\n${lines.join('')}`;

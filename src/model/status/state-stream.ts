@@ -8,8 +8,7 @@ import { type AgentState, agentState } from './agent-state.ts';
 import { applyPatch, type Patch } from './json-patch.ts';
 
 export type StreamLine =
-  | { readonly schema: 1; readonly everyMs: number; readonly state: AgentState }
-  | { readonly patch: Patch };
+  { readonly schema: 1; readonly everyMs: number; readonly state: AgentState } | { readonly patch: Patch };
 
 /**
  * Applies one line of the state stream and returns the agent's new state.

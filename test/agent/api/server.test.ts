@@ -1,6 +1,6 @@
 /** Tests the control socket with valid, invalid and random input. */
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runCtl } from '../../../src/agent/api/ctl-command.ts';
 import { parseExposition } from '../../model/status/prometheus-parser.ts';
@@ -127,7 +127,7 @@ describe('the control socket', () => {
 
   it('survives arbitrary bytes', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (bytes) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), async (bytes) => {
         await sendRaw(bytes);
         await sendRaw(
           Buffer.concat([Buffer.from('PUT /v1/config HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n'), bytes]),
@@ -140,7 +140,7 @@ describe('the control socket', () => {
 
   it('survives arbitrary changes to a configuration and rejects invalid ones', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.jsonValue(), async (at, value) => {
+      fc.property(fc.nat(), fc.jsonValue(), async (at, value) => {
         const body = mutate(good, at, value);
         const response = await agent.request('PUT', '/v1/config', body);
         expect([200, 400, 409, 422]).toContain(response.status);

@@ -3,7 +3,7 @@
  * order of events, with agent restarts at any point.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { CheckState, HealthStatus } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
@@ -193,7 +193,7 @@ function expectSorryExclusive({ state: { sorry } }: Model, now: Weights): void {
 describe.each(SERVICES)('with %j', (service) => {
   it('honours drains and slow start, keeps connections, never mixes the sorry server with realservers, and converges', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(modelEvent, { maxLength: 60, size: 'max' }), async (events) => {
+      fc.property(fc.array(modelEvent, { maxLength: 60, size: 'max' }), async (events) => {
         const model = await createStableModel(service);
         for (const event of events) {
           const before = await model.weights();

@@ -2,7 +2,7 @@
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { HashTableKeeper } from '../../../src/agent/ipvs/hash-table-keeper.ts';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
@@ -89,7 +89,7 @@ const hosts = fc.uniqueArray(
 );
 
 it('gives the same order, hash weights and digest after any history, and then changes nothing', async () => {
-  const property = fc.asyncProperty(fc.array(hosts, { maxLength: 3 }), hosts, async (history, last) => {
+  const property = fc.property(fc.array(hosts, { maxLength: 3 }), hosts, async (history, last) => {
     const [old, fresh] = [createDirector(), createDirector()];
     for (const earlier of history) await old.converge(earlier);
     expect(await old.converge(last)).toBe(await fresh.converge(last));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { areSameRules, type MarkRule } from '../../../src/agent/kernel/firewall.ts';
 import { buildIptablesScript, parseIptablesRules } from '../../../src/agent/kernel/iptables-rules.ts';
@@ -83,8 +83,8 @@ table inet lvs_agent {
     expect(() => parseNftRules('Error: no')).toThrow(SyntaxError);
   });
 
-  it('does not throw for any valid JSON', () => {
-    fc.assert(
+  it('does not throw for any valid JSON', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         parseNftRules(JSON.stringify({ nftables: [{ rule: { expr: value } }, value] }));
       }),
@@ -134,7 +134,7 @@ COMMIT
     ]);
   });
 
-  it('round trips any rule', () => {
+  it('round trips any rule', async () => {
     const plain: fc.Arbitrary<MarkRule> = fc.record({
       address: fc.oneof(fc.ipV4(), fc.constantFrom('2001:db8::1', '::1')).map((text) => text as Address),
       protocol: fc.constantFrom('tcp' as const, 'udp' as const, 'sctp' as const),
@@ -145,7 +145,7 @@ COMMIT
       plain,
       plain.map((markRule): MarkRule => ({ ...markRule, protocol: 'tcp', midstream: true })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(rule, { minLength: 1 }), (rules) => {
         expect(parseIptablesRules(buildIptablesScript(rules, '') ?? '')).toEqual(rules);
       }),

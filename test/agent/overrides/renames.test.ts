@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
@@ -22,7 +22,7 @@ const BASE = configWith('base', {});
 const RENAMED = configWith('renamed', { web2: 'app2', http: 'shop' });
 const SWAPPED = configWith('swapped', { web1: 'web2', web2: 'web1' });
 
-it('updates a name table to the same result as building it again', () => {
+it('updates a name table to the same result as building it again', async () => {
   const variants = [BASE, RENAMED, SWAPPED].map(({ config }) => config.services[0]);
   const service = fc
     .record({ base: fc.constantFrom(...variants), port: fc.constantFrom(80, 81), size: fc.constantFrom(1, 2) })
@@ -32,7 +32,7 @@ it('updates a name table to the same result as building it again', () => {
       realservers: base.realservers.slice(0, size),
     }));
   const few = fc.array(service, { maxLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(few, few, few, (kept, removed, added) => {
       const before = updateNameTable(null, [...kept, ...removed]);
       expect(updateNameTable(before, [...kept, ...added]).table).toEqual(buildNameTable([...kept, ...added]));

@@ -1,5 +1,5 @@
 /** Directors that exchange their overrides in any order converge, and the newest entry wins. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Override } from '../../../src/agent/overrides/weight-override.ts';
 import {
@@ -109,8 +109,8 @@ const anyOverrideSet = fc.array(anyEntry, { maxLength: 8 }).map((entries) =>
 const text = (set: OverrideSet): string => serializeOverrideSet(set, NOW);
 
 describe('directors that exchange their override sets', () => {
-  it('converge regardless of order and repetition', () => {
-    fc.assert(
+  it('converge regardless of order and repetition', async () => {
+    await fc.assert(
       fc.property(anyOverrideSet, anyOverrideSet, anyOverrideSet, (a, b, c) => {
         const one = mergeOverrides(mergeOverrides(a, b, NOW), c, NOW);
         const other = mergeOverrides(mergeOverrides(c, a, NOW), mergeOverrides(b, c, NOW), NOW);
@@ -121,8 +121,8 @@ describe('directors that exchange their override sets', () => {
     );
   });
 
-  it('get the same result when a set is sent in pieces', () => {
-    fc.assert(
+  it('get the same result when a set is sent in pieces', async () => {
+    await fc.assert(
       fc.property(anyOverrideSet, anyOverrideSet, (a, b) => {
         const pieces = [
           ...b.overrides.map((override): OverrideSet => setWith(override)),

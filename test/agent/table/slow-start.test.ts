@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { computeRampedWeight, estimateServedMs } from '../../../src/agent/table/slow-start.ts';
 
@@ -27,8 +27,8 @@ describe('slow start', () => {
     ]).toEqual([0, 1, 10]);
   });
 
-  it('rises monotonically from 1 to the configured weight', () => {
-    fc.assert(
+  it('rises monotonically from 1 to the configured weight', async () => {
+    await fc.assert(
       fc.property(weights, times, fc.array(fc.nat(100_000_000), { maxLength: 20 }), (weight, slowStartMs, moments) => {
         const found = moments
           .sort((a, b) => a - b)
@@ -43,8 +43,8 @@ describe('slow start', () => {
     );
   });
 
-  it('resumes from the weight in the kernel after a restart, ahead by at most a rounding error', () => {
-    fc.assert(
+  it('resumes from the weight in the kernel after a restart, ahead by at most a rounding error', async () => {
+    await fc.assert(
       fc.property(weights, times, fc.nat(100_000_000), (weight, slowStartMs, servedMs) => {
         const found = computeRampedWeight(weight, servedMs, slowStartMs);
         const readMs = estimateServedMs(found, weight, slowStartMs);

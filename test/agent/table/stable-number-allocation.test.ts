@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assignLeases, type Leases } from '../../../src/agent/table/stable-number-allocation.ts';
 
@@ -28,9 +28,9 @@ describe('leases', () => {
     for (const { number } of Object.values(assignLeases(before, ['a', 'b'], 2, 2))) expect(number).toBeLessThan(2);
   });
 
-  it('never assign a number twice, and keep the number of a name that stays in use', () => {
+  it('never assign a number twice, and keep the number of a name that stays in use', async () => {
     const wantedSets = fc.array(fc.uniqueArray(fc.constantFrom(...'abcdefghij'), { maxLength: 6 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(wantedSets, fc.integer({ min: 6, max: 12 }), (rounds, count) => {
         let leases: Leases = {};
         for (const [wallMs, wanted] of rounds.entries()) {

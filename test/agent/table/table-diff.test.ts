@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DesiredService } from '../../../src/agent/table/desired-table.ts';
 import type { TableOwnership } from '../../../src/agent/table/managed-services.ts';
@@ -238,7 +238,7 @@ describe('for any two tables', () => {
 
   it('the diff converges in two steps and then plans no changes', async () => {
     await fc.assert(
-      fc.asyncProperty(services, services, async (before, after) => {
+      fc.property(services, services, async (before, after) => {
         const ipvs = await kernelWith(...before);
         const { owned } = await step(ipvs, after, ownedBy(...before));
         const second = await step(ipvs, after, owned);
@@ -252,7 +252,7 @@ describe('for any two tables', () => {
 
   it('a destination that is in both tables is never missing between changes', async () => {
     await fc.assert(
-      fc.asyncProperty(services, services, async (before, after) => {
+      fc.property(services, services, async (before, after) => {
         const ipvs = await kernelWith(...before);
         for (const change of planTableChanges(after, await ipvs.read(), ownedBy(...before), 0).changes) {
           await ipvs.apply([change]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeArpProbe, encodeGratuitousArp, parseArpSender } from '../../../src/agent/wire/arp.ts';
 import { type Address, addressFromBytes } from '../../../src/model/address.ts';
@@ -61,9 +61,9 @@ describe('the sender of an ARP frame', () => {
     expect(parseArpSender(hex(text))).toBeUndefined();
   });
 
-  it('round-trips through the encoders', () => {
+  it('round-trips through the encoders', async () => {
     const [four, six] = [4, 6].map((length) => fc.uint8Array({ minLength: length, maxLength: length }));
-    fc.assert(
+    await fc.assert(
       fc.property(four!, six!, (ip, mac) => {
         const address = addressFromBytes(ip);
         const text = Buffer.from(mac)
@@ -75,9 +75,9 @@ describe('the sender of an ARP frame', () => {
     );
   });
 
-  it('is parsed from arbitrary bytes without throwing', () => {
+  it('is parsed from arbitrary bytes without throwing', async () => {
     const start = hex('ffffffffffff 020000000001 0806 000108000604');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, isArp) => {
         const any = isArp ? Uint8Array.from([...start, ...bytes]) : bytes;
         if (parseArpSender(any) !== undefined) expect(any.length).toBeGreaterThanOrEqual(42);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError, Reader, Writer } from '../../../src/agent/wire/byte-cursor.ts';
 import { internetChecksum } from '../../../src/agent/wire/checksum.ts';
@@ -14,8 +14,8 @@ describe('byte cursors', () => {
     expect([...out.done()]).toEqual([1, 2, 2, 1, 4, 3, 2, 1]);
   });
 
-  it('reads back what was written, also from the middle of a buffer', () => {
-    fc.assert(
+  it('reads back what was written, also from the middle of a buffer', async () => {
+    await fc.assert(
       fc.property(fc.nat(0xff), fc.nat(0xffff), fc.nat(0xffff_ffff), fc.uint8Array(), (byte, short, long, rest) => {
         const text = new Writer(1).u8(byte).u16(short).u32(long).u16Host(short).u32Host(long).bytes(rest).done();
         const input = new Reader(Uint8Array.of(7, 7, 7, ...text).subarray(3));
@@ -57,8 +57,8 @@ describe('Internet checksum', () => {
     expect(internetChecksum(header)).toBe(0xb861);
   });
 
-  it('treats the parts as concatenated and pads an odd length', () => {
-    fc.assert(
+  it('treats the parts as concatenated and pads an odd length', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array(), (left, right) => {
         const even = left.subarray(0, left.length & ~1);
         expect(internetChecksum(even, right)).toBe(internetChecksum(Uint8Array.of(...even, ...right)));

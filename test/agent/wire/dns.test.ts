@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import { decodeAnswer, encodeQuery, RECORD_TYPES, type RecordType } from '../../../src/agent/wire/dns.ts';
@@ -102,14 +102,14 @@ describe('a DNS response', () => {
     expect(() => decodeAnswer(bytes)).toThrow(MalformedError);
   });
 
-  it('throws only MalformedError for random or corrupted bytes, and terminates', () => {
+  it('throws only MalformedError for random or corrupted bytes, and terminates', async () => {
     const valid = answer('000f', '000f 0001 00000e10 0009 000a 04 6d61696c c00c');
     const damaged = fc.tuple(fc.nat(valid.length - 1), fc.integer({ min: 0, max: 255 })).map(([at, byte]) => {
       const bytes = Uint8Array.from(valid);
       bytes[at] = byte;
       return bytes;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (bytes) => {
         try {
           decodeAnswer(bytes);
@@ -120,11 +120,11 @@ describe('a DNS response', () => {
     );
   });
 
-  it('round-trips the question section', () => {
+  it('round-trips the question section', async () => {
     const label = fc.stringMatching(/^[a-z0-9_-]{1,20}$/);
     const name = fc.array(label, { minLength: 1, maxLength: 5 }).map((labels) => labels.join('.'));
     const type = fc.constantFrom(...(Object.keys(RECORD_TYPES) as RecordType[]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(0xffff), name, type, (id, queriedName, kind) => {
         const { question, ...header } = decodeAnswer(encodeQuery(id, { name: queriedName, type: kind }));
         expect(question).toEqual({ name: queriedName, type: RECORD_TYPES[kind] });

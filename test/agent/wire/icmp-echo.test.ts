@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { internetChecksum } from '../../../src/agent/wire/checksum.ts';
 import { encodeEchoRequest, parseEchoReply } from '../../../src/agent/wire/icmp-echo.ts';
@@ -12,13 +12,13 @@ describe('an echo request', () => {
     expect(encodeEchoRequest(6, ECHO)).toEqual(hex('8000 0000 1234 0002 6162'));
   });
 
-  it('has a checksum that a receiver computes as 0', () => {
+  it('has a checksum that a receiver computes as 0', async () => {
     const echo = fc.record({
       id: fc.nat(0xffff),
       sequence: fc.nat(0xffff),
       payload: fc.uint8Array({ maxLength: 99 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(echo, (item) => {
         expect(internetChecksum(encodeEchoRequest(4, item))).toBe(0);
       }),
@@ -44,8 +44,8 @@ describe('an echo reply', () => {
     expect(parseEchoReply(family, hex(bytes))).toBeUndefined();
   });
 
-  it('round-trips a request whose type was changed to reply', () => {
-    fc.assert(
+  it('round-trips a request whose type was changed to reply', async () => {
+    await fc.assert(
       fc.property(fc.nat(0xffff), fc.nat(0xffff), fc.uint8Array({ maxLength: 99 }), (id, sequence, payload) => {
         const bytes = encodeEchoRequest(6, { id, sequence, payload });
         bytes[0] = 129;
@@ -54,8 +54,8 @@ describe('an echo reply', () => {
     );
   });
 
-  it('is parsed from arbitrary bytes without throwing', () => {
-    fc.assert(
+  it('is parsed from arbitrary bytes without throwing', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(4 as const, 6 as const), fc.uint8Array({ maxLength: 40 }), (family, bytes) => {
         const reply = parseEchoReply(family, bytes);
         if (reply !== undefined) expect(reply.payload.length).toBe(bytes.length - 8);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import type { IpvsChange, IpvsDestination, IpvsService, ServiceId } from '../../../src/agent/wire/ipvs.ts';
@@ -275,8 +275,8 @@ describe('round trips', () => {
     });
   };
 
-  it('any service', () => {
-    fc.assert(
+  it('any service', async () => {
+    await fc.assert(
       fc.property(anyService, (value) => {
         const answer = withCounters(encodeChange({ op: 'new-service', service: value }), 1, stats(12));
         expect(decodeService(answer).service).toEqual(value);
@@ -284,8 +284,8 @@ describe('round trips', () => {
     );
   });
 
-  it('any destination', () => {
-    fc.assert(
+  it('any destination', async () => {
+    await fc.assert(
       fc.property(anyDestination, (value) => {
         const request = encodeChange({ op: 'new-destination', id: web, destination: value });
         const answer = withCounters(request, 2, (inner) => stats(12)(inner.u32(7, 0).u32(8, 0).u32(9, 0)));

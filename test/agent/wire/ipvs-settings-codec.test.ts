@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
@@ -64,7 +64,7 @@ describe('IPVS settings', () => {
     expect(decodeDaemon(getPayload(answer!))).toEqual(daemon);
   });
 
-  it('round-trip any daemon', () => {
+  it('round-trip any daemon', async () => {
     const any = fc.record({
       role: fc.constantFrom('master' as const, 'backup' as const),
       interface: fc.stringMatching(/^[a-z][a-z0-9.]{0,14}$/),
@@ -74,7 +74,7 @@ describe('IPVS settings', () => {
       port: fc.nat(65_535),
       ttl: fc.nat(255),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(any, (value) => {
         expect(decodeDaemon(encodeStartDaemon(value))).toEqual(value);
       }),

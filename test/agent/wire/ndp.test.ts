@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { internetChecksum } from '../../../src/agent/wire/checksum.ts';
 import {
@@ -26,10 +26,10 @@ describe('an unsolicited neighbour advertisement', () => {
     expect(() => encodeNeighbourAdvertisement(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
-  it('carries any address and MAC, with a valid checksum', () => {
+  it('carries any address and MAC, with a valid checksum', async () => {
     const sixteen = fc.uint8Array({ minLength: 16, maxLength: 16 });
     const six = fc.uint8Array({ minLength: 6, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(sixteen, six, (ip, mac) => {
         const frame = encodeNeighbourAdvertisement(mac, addressFromBytes(ip));
         expect(frame.length).toBe(86);
@@ -66,8 +66,8 @@ describe('a solicitation of duplicate address detection', () => {
     expect(() => encodeDadSolicitation(MAC, '10.9.0.100' as Address)).toThrow(RangeError);
   });
 
-  it('derives the group from the last three bytes of any address, and has a valid checksum', () => {
-    fc.assert(
+  it('derives the group from the last three bytes of any address, and has a valid checksum', async () => {
+    await fc.assert(
       fc.property(SIXTEEN, SIX, (ip, mac) => {
         const frame = encodeDadSolicitation(mac, addressFromBytes(ip));
         expect([frame.length, frame.slice(62)]).toEqual([78, ip]);
@@ -110,8 +110,8 @@ describe('parsing a neighbour advertisement', () => {
     expect(parseNeighbourAdvertisement(hex(message))).toBeUndefined();
   });
 
-  it('round-trips through the encoder', () => {
-    fc.assert(
+  it('round-trips through the encoder', async () => {
+    await fc.assert(
       fc.property(SIXTEEN, SIX, (ip, mac) => {
         fc.pre(ip[0] !== 0xff);
         const address = addressFromBytes(ip);
@@ -126,8 +126,8 @@ describe('parsing a neighbour advertisement', () => {
     );
   });
 
-  it('never throws on arbitrary bytes', () => {
-    fc.assert(
+  it('never throws on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, isAdvertisement) => {
         const message = isAdvertisement ? Uint8Array.from([136, 0, ...bytes]) : bytes;
         const claim = parseNeighbourAdvertisement(message);

@@ -29,7 +29,7 @@ export const decodeDatagrams = (datagrams: readonly Uint8Array[]): NetlinkMessag
  */
 export function toAttributeTree(attributes: Uint8Array, nested: readonly number[] = []): unknown[] {
   const entries: [number, unknown][] = [];
-  for (let at = 0; at < attributes.length; ) {
+  for (let at = 0; at < attributes.length;) {
     const length = attributes[at]! + 256 * attributes[at + 1]!;
     const type = (attributes[at + 2]! + 256 * attributes[at + 3]!) & 0x7fff;
     const payload = attributes.slice(at + 4, at + length);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import { decodeFamilyId, decodeGeneric, encodeFamilyRequest } from '../../../src/agent/wire/genetlink.ts';
@@ -37,14 +37,14 @@ describe('netlink messages', () => {
     expect(decodeMessages(odd.subarray(0, 19))).toEqual(decodeMessages(odd));
   });
 
-  it('survive a round trip', () => {
+  it('survive a round trip', async () => {
     const message = fc.record({
       type: fc.nat(0xffff),
       flags: fc.nat(0xffff),
       sequence: fc.nat(0xffff_ffff),
       payload: fc.uint8Array(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(message), (messages) => {
         expect(decodeMessages(encodeMessages(messages))).toEqual(messages);
       }),
@@ -59,8 +59,8 @@ describe('netlink messages', () => {
     expect(() => decodeMessages(fromHex(hex))).toThrow(MalformedError);
   });
 
-  it('throw only MalformedError for arbitrary bytes', () => {
-    fc.assert(
+  it('throw only MalformedError for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         try {
           for (const message of decodeMessages(bytes)) decodeAcknowledgement(message);
@@ -145,8 +145,8 @@ describe('attributes', () => {
     expect(() => decodeAttributes(fromHex(hex))).toThrow(MalformedError);
   });
 
-  it('round-trip any payload', () => {
-    fc.assert(
+  it('round-trip any payload', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(0x3fff), { maxLength: 8 }), fc.uint8Array(), (types, payload) => {
         const out = new AttributeWriter();
         for (const type of types) out.raw(type, payload);

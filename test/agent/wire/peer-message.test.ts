@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import {
@@ -122,15 +122,15 @@ describe('a peer sync message', () => {
     standings: fc.array(standing, { maxLength: 1 }),
   });
 
-  it('round-trips any message', () => {
-    fc.assert(
+  it('round-trips any message', async () => {
+    await fc.assert(
       fc.property(any, (item) => {
         expect(decodePeerMessage(encodePeerMessage(item))).toEqual(item);
       }),
     );
   });
 
-  it('throws only MalformedError for truncated or random input', () => {
+  it('throws only MalformedError for truncated or random input', async () => {
     const tryDecode = (bytes: Uint8Array): void => {
       try {
         decodePeerMessage(bytes);
@@ -142,8 +142,8 @@ describe('a peer sync message', () => {
     for (let length = 0; length < encoded.length; length++) {
       expect(() => decodePeerMessage(encoded.subarray(0, length))).toThrow(MalformedError);
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: 5_000 });
-    fc.assert(
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: 5_000 });
+    await fc.assert(
       fc.property(any, fc.nat(), fc.nat(255), (item, at, value) => {
         const bytes = encodePeerMessage(item);
         bytes[at % bytes.length] = value;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import { NLMSG_DONE } from '../../../src/agent/wire/netlink.ts';
@@ -73,7 +73,7 @@ describe('rtnetlink addresses', () => {
     expect(found.find(({ scope }) => scope === 'link')?.address).toBe('fe80::ff:fe00:1');
   });
 
-  it('survive a round trip', () => {
+  it('survive a round trip', async () => {
     const request = fc.record({
       ifindex: fc.integer({ min: 1, max: 0x7fff_ffff }),
       address: fc.oneof(fc.ipV4(), fc.constantFrom('2001:db8::1', 'fe80::1')).map(ip),
@@ -82,7 +82,7 @@ describe('rtnetlink addresses', () => {
       label: fc.option(fc.stringMatching(/^[a-z0-9:.]{1,15}$/)),
       validSeconds: fc.option(fc.nat(0xffff_fffe)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(request, (value) => {
         const back = decodeAddress(encodeAddress({ ...value, broadcast: null }));
         expect(back).toMatchObject(value);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
 import {
@@ -85,8 +85,8 @@ describe('rtnetlink links', () => {
     expect(decodeLink(fromHex(`${'00'.repeat(16)}${name}0800170000000000`)).name).toBe('lo');
   });
 
-  it('throw only MalformedError for arbitrary bytes', () => {
-    fc.assert(
+  it('throw only MalformedError for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 0, maxLength: 80 }), (bytes) => {
         try {
           decodeLink(bytes);

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Advertisement, encodeAdvertisement, parseAdvertisement } from '../../../src/agent/wire/vrrp.ts';
 import {
@@ -115,8 +115,8 @@ describe('a trailer', () => {
     expect(splitTrailer(eight, 4)).toEqual({ message: eight, trailer: null });
   });
 
-  it('random bytes never throw', () => {
-    fc.assert(
+  it('random bytes never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 96 }), fc.constantFrom(4 as const, 6 as const), (bytes, family) => {
         const { message, trailer } = splitTrailer(bytes, family);
         expect(message.length + (trailer?.length ?? 0)).toBe(bytes.length);
@@ -126,10 +126,10 @@ describe('a trailer', () => {
     );
   });
 
-  it('verifies with the signing key and no other, for any message, key and sequence', () => {
+  it('verifies with the signing key and no other, for any message, key and sequence', async () => {
     const key = fc.uint8Array({ minLength: 32, maxLength: 64 });
     const address = fc.constantFrom('10.9.0.1' as Address, 'fe80::1' as Address);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 8, maxLength: 64 }),
         fc.integer({ min: 1, max: 255 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Advertisement, encodeAdvertisement, parseAdvertisement } from '../../../src/agent/wire/vrrp.ts';
 import { type Address, addressFromBytes } from '../../../src/model/address.ts';
@@ -123,8 +123,8 @@ describe('malformed packets', () => {
     }
   });
 
-  it('random bytes never throw', () => {
-    fc.assert(
+  it('random bytes never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof parseAdvertisement(bytes, ENDPOINTS).ok).toBe('boolean');
       }),
@@ -162,8 +162,8 @@ const version3 = (address: typeof ipv4): fc.Arbitrary<Advertisement> =>
 
 describe('round trip', () => {
   const forms = fc.constantFrom('pseudo-header' as const, 'plain' as const);
-  it('holds for every IPv4 advertisement', () => {
-    fc.assert(
+  it('holds for every IPv4 advertisement', async () => {
+    await fc.assert(
       fc.property(fc.oneof(version2, version3(ipv4)), forms, ipv4, ipv4, (value, form, source, destination) => {
         const endpoints = { source, destination };
         const parsed = parseAdvertisement(encodeAdvertisement(value, form, endpoints), endpoints);
@@ -172,8 +172,8 @@ describe('round trip', () => {
     );
   });
 
-  it('holds for every IPv6 advertisement', () => {
-    fc.assert(
+  it('holds for every IPv6 advertisement', async () => {
+    await fc.assert(
       fc.property(version3(ipv6), forms, ipv6, ipv6, (value, form, source, destination) => {
         const endpoints = { source, destination };
         const parsed = parseAdvertisement(encodeAdvertisement(value, form, endpoints), endpoints);

@@ -59,7 +59,7 @@ async function measureTakeover(pair: LargePair, masterPids: readonly number[], c
 async function waitForAdvertisements(pid: number, count: number): Promise<void> {
   const endMs = performance.now() + 3_000;
   const first = LargePair.countReceived(pid);
-  for (let last = first; performance.now() < endMs; ) {
+  for (let last = first; performance.now() < endMs;) {
     await sleep(10);
     const now = LargePair.countReceived(pid);
     if (now >= first + count && now === last) return;

@@ -1,6 +1,6 @@
 /** Tests how the controller treats port ranges, external marks and source NAT. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planPathProbes } from '../../../src/agent/checks/health/path-probe-plan.ts';
 import { listRelayMarkRules } from '../../../src/agent/table/failover-connection-relay.ts';
@@ -46,9 +46,9 @@ describe('a port range', () => {
     expect(web1.placed.returnRoute).not.toHaveProperty('ports');
   });
 
-  it('selects exactly its own connections from the connection table', () => {
+  it('selects exactly its own connections from the connection table', async () => {
     const port = fc.integer({ min: 1, max: 65_535 });
-    fc.assert(
+    await fc.assert(
       fc.property(port, port, port, (one, other, sample) => {
         const [first, last] = [Math.min(one, other), Math.max(one, other)];
         const script = establishedFact.script({ listeners: [{ address: '10.0.0.9', port: first, lastPort: last }] });

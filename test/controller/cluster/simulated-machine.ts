@@ -70,7 +70,7 @@ export class SimulatedMachine {
     if (name === 'texts') return this.printFiles(extractWords(script, /head (.*) 2>/));
     if (name === 'exchange key') return key();
     const listLines = {
-      system: () => ['kernel 6.1', 'arch x64', 'systemd', 'libstdcxx', 'glibc 2.36'],
+      system: () => ['kernel 6.1', 'arch x64', 'systemd', 'libstdc++.so.6', 'libatomic.so.1', 'glibc 2.36'],
       modules: () =>
         extractWords(script, /for m in (.*); do/).map(
           (own) => `${own} ${this.modules.has(own) ? 'loaded' : 'available'}`,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Groups, indexHostsByGroup, matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
 
@@ -63,9 +63,9 @@ describe('matchHosts', () => {
     ],
   ])('rejects %s', (pattern, expected) => expect(hosts(pattern)).toBe(expected));
 
-  it('never throws and returns only known hosts', () => {
+  it('never throws and returns only known hosts', async () => {
     const piece = fc.constantFrom('web', 'lb1', '~', '[', ']', '!', '&', ':', ',', '*', '?', '(', '0', '-1', '@', ' ');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const matched = matchHosts(pieces.join(''), GROUPS);
         for (const host of 'hosts' in matched ? matched.hosts : []) expect(GROUPS.get('all')).toContain(host);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { Inventory } from '../../../src/controller/inventory/host.ts';
 import { matchHosts } from '../../../src/controller/inventory/host-pattern.ts';
@@ -124,17 +124,17 @@ describe('ssh arguments', () => {
     expect(others).toEqual(['-4', '-F', '/etc/other', '-o', 'ControlPath=~/%h', '-I', 'p11.so']);
   });
 
-  it('splits any shell-quoted words back into the original words', () => {
+  it('splits any shell-quoted words back into the original words', async () => {
     const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
         expect(splitCommandLine(words.map(quoted).join(' '))).toEqual(words);
       }),
     );
   });
 
-  it('never throws', () => {
-    fc.assert(
+  it('never throws', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'-oJipl="\'\\ ax') }), (text) => {
         expect(parseSshArguments(text).options).toBeInstanceOf(Map);
       }),
@@ -216,9 +216,9 @@ describe('mutated inventories', () => {
   it.each([
     ['yaml', read('../../../inventory/lab.yaml')],
     ['ini', read('golden/hosts.ini')],
-  ])('%s: loading returns either hosts or errors with a position', (kind, text) => {
+  ])('%s: loading returns either hosts or errors with a position', async (kind, text) => {
     const edit = fc.tuple(fc.nat(text.length), fc.nat(8), fc.constantFrom(...pieces));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {
         const broken = edits.reduce((now, [at, cut, put]) => now.slice(0, at) + put + now.slice(at + cut), text);
         const loaded = loadInventory(broken, `t.${kind}`);

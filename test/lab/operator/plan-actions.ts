@@ -1,5 +1,5 @@
 /** Draws a sequence of operator actions from a seed, and computes the cluster that each action must leave behind. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Machine } from '../../../vm-lab/hosts-and-addresses.ts';
 import {
   type ClusterModel,
@@ -149,13 +149,13 @@ const KINDS = {
  * The kinds are dealt like shuffled cards, so that a long run has each of them equally often. A kind that is impossible
  * at its turn, such as a rollback before any change, waits for a later turn. A third of the commands are killed once.
  */
-export function planActions(count: number, seed: number): PlannedAction[] {
+export async function planActions(count: number, seed: number): Promise<PlannedAction[]> {
   const names = Object.keys(KINDS);
   const shuffled = fc.noBias(fc.shuffledSubarray(names, { minLength: names.length }));
-  const deck = fc.sample(shuffled, { seed, numRuns: Math.ceil(count / names.length) + 1 }).flat();
+  const deck = (await fc.sample(shuffled, { seed, numRuns: Math.ceil(count / names.length) + 1 })).flat();
   const dice = fc.record({ choice: fc.nat(), kill: fc.nat(2), delayMs: fc.nat(MAX_KILL_DELAY_MS) });
   let before = INITIAL_CLUSTER;
-  return fc.sample(fc.noBias(dice), { seed, numRuns: count }).map(({ choice, kill, delayMs }) => {
+  return (await fc.sample(fc.noBias(dice), { seed, numRuns: count })).map(({ choice, kill, delayMs }) => {
     const [kind] = deck.splice(
       deck.findIndex((name) => KINDS[name](before).length > 0),
       1,

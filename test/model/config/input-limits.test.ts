@@ -1,5 +1,5 @@
 /** Each limit refuses with one message that states it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseDocument, stringify } from 'yaml';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
@@ -56,7 +56,7 @@ it('does not count brackets and colons in text', () => {
   ).toBeNull();
 });
 
-it('finds the keys and the depth in the output of the YAML library', () => {
+it('finds the keys and the depth in the output of the YAML library', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'ab [{}],:-#\'"\\\n|&'), maxLength: 40 });
   const { tree } = fc.letrec((tie) => ({
     tree: fc.oneof(
@@ -72,7 +72,7 @@ it('finds the keys and the depth in the output of the YAML library', () => {
     const keys = children.reduce((sum, child) => sum + child.keys, Array.isArray(value) ? 0 : children.length);
     return { keys, depth: 1 + Math.max(0, ...children.map(({ depth }) => depth)) };
   };
-  fc.assert(
+  await fc.assert(
     fc.property(tree, fc.constantFrom('block', 'flow'), (value, collectionStyle) => {
       const yaml = stringify({ value }, { collectionStyle, lineWidth: 50 });
       // The library cannot read all of its own output in flow style.

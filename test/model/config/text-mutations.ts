@@ -1,5 +1,5 @@
 /** Generators that corrupt valid texts: they edit bytes, replace values, and drop, duplicate or swap lines. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * Fragments that tend to break parsers: YAML indicators, unusual numbers, Object property names and control characters.

@@ -1,7 +1,7 @@
 /** Fuzzes the loader: any input must yield a Config or problems with valid positions, and must never throw. */
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
@@ -34,22 +34,22 @@ function expectConfigOrProblems(text: string): boolean {
 }
 
 describe('mutated topologies', () => {
-  it('survive random byte edits', () => {
-    fc.assert(
+  it('survive random byte edits', async () => {
+    await fc.assert(
       fc.property(withByteEdits(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: inject('soak') ? 3000 : 200 },
     );
   }, 120_000);
 
-  it('survive replaced values and dropped, duplicated or swapped lines', () => {
-    fc.assert(
+  it('survive replaced values and dropped, duplicated or swapped lines', async () => {
+    await fc.assert(
       fc.property(withLineChanges(TEXTS), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: inject('soak') ? 2000 : 133 },
     );
   }, 120_000);
 
-  it('survive arbitrary text', () => {
-    fc.assert(
+  it('survive arbitrary text', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => expectConfigOrProblems(text) !== undefined),
       { numRuns: inject('soak') ? 750 : 50 },
     );

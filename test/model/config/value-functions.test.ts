@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toCanonicalJson } from '../../../src/model/config/canonical-json.ts';
 import { parseDuration } from '../../../src/model/config/duration.ts';
@@ -28,8 +28,8 @@ describe('parseDuration', () => {
     ['.5s', undefined],
   ])('%s → %s', (written, ms) => expect(parseDuration(written)).toBe(ms));
 
-  it('round-trips every whole number of milliseconds', () => {
-    fc.assert(
+  it('round-trips every whole number of milliseconds', async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 31 - 1), (ms) => {
         expect(parseDuration(`${ms}ms`)).toBe(ms);
       }),
@@ -50,10 +50,10 @@ describe('closest', () => {
     expect(suggestName(written, ['weight', 'advert_interval', 'listen', 'realservers', 'wlc'])).toBe(name);
   });
 
-  it('uses an edit distance that is symmetric and bounded by the length', () => {
+  it('uses an edit distance that is symmetric and bounded by the length', async () => {
     expect(editDistance('kitten', 'sitting')).toBe(3);
     expect(editDistance('wieght', 'weight')).toBe(1);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ maxLength: 12 }), fc.string({ maxLength: 12 }), (a, b) => {
         expect(editDistance(a, b)).toBe(editDistance(b, a));
         expect(editDistance(a, a)).toBe(0);
@@ -85,9 +85,9 @@ describe('paths', () => {
 });
 
 describe('canonicalJson', () => {
-  it('does not depend on the order of keys', () => {
+  it('does not depend on the order of keys', async () => {
     expect(toCanonicalJson({ b: [1, { d: null, c: 'x' }], a: undefined })).toBe('{"b":[1,{"c":"x","d":null}]}');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const turned = Object.fromEntries(Object.entries(value).reverse());
         expect(toCanonicalJson(turned)).toBe(toCanonicalJson(value));

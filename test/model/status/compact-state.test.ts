@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { agentFact } from '../../../src/controller/host/facts/agent-status.ts';
 import { compactState } from '../../../src/model/status/compact-state.ts';
@@ -38,8 +38,8 @@ function buildState(tables, checks) {
 
 const send = (value) => JSON.parse(JSON.stringify(value));
 
-it('gives the same state as the ordinary form', () => {
-  fc.assert(
+it('gives the same state as the ordinary form', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(destination)), fc.array(check, { maxLength: 40 }), (tables, checks) => {
       const state = buildState(tables, checks);
       expect(parseAgentState(send(compactState(state))).data).toEqual(send(state));
@@ -49,8 +49,8 @@ it('gives the same state as the ordinary form', () => {
 
 it.each([{ results: [] }, { endpoints: [] }, { checks: [['a', ['length']]] }, { checks: 7 }])(
   'rejects %j',
-  (damage) => {
-    const state = buildState([fc.sample(destination, 1)], fc.sample(check, 1));
+  async (damage) => {
+    const state = buildState([await fc.sample(destination, 1)], await fc.sample(check, 1));
     expect(parseAgentState({ ...send(compactState(state)), ...damage }).success).toBe(false);
   },
 );

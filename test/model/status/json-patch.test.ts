@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyPatch, createPatch, PatchError } from '../../../src/model/status/json-patch.ts';
 
@@ -27,7 +27,7 @@ describe('a patch', () => {
     expect(createPatch(from, to)).toEqual(patch);
   });
 
-  it('reproduces any value after a round trip through JSON', () => {
+  it('reproduces any value after a round trip through JSON', async () => {
     const value = fc.letrec((tie) => ({
       node: fc.oneof(
         { maxDepth: 3, withCrossShrink: true },
@@ -36,7 +36,7 @@ describe('a patch', () => {
         fc.dictionary(fc.constantFrom('a', 'b', 'length', '0'), tie('node'), { noNullPrototype: true }),
       ),
     })).node;
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (from, to) => {
         const patch = createPatch(from, to);
         if (patch === undefined) expect(to).toEqual(from);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AgentState, CheckState, DestinationState } from '../../../src/model/status/agent-state.ts';
 import { formatMetrics } from '../../../src/model/status/metrics.ts';
@@ -135,9 +135,9 @@ describe('metrics', () => {
     expect([...parseExposition(formatMetrics(empty)).keys()]).toContain('lvs_vrrp_process_up');
   });
 
-  it('are valid for arbitrary names', () => {
+  it('are valid for arbitrary names', async () => {
     const text = fc.string({ unit: 'grapheme' });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, (name, realserver, reason) => {
         const odd = agentState({
           cluster: name,

@@ -55,7 +55,7 @@ function parseSample(family: ParsedFamily | undefined, line: string): void {
 
 function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
-  for (let rest = text; rest !== ''; ) {
+  for (let rest = text; rest !== '';) {
     const [whole, label, value] = LABEL.exec(rest) ?? [];
     if (whole === undefined || label === undefined || value === undefined) throw new Error(`invalid label: ${rest}`);
     if (label.startsWith('__') || Object.hasOwn(labels, label)) throw new Error(`reserved or duplicate label ${label}`);

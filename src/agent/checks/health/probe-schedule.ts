@@ -54,7 +54,7 @@ export class ProbeSchedule {
   }
 
   #siftUp(from: number): void {
-    for (let at = from; at > 0; ) {
+    for (let at = from; at > 0;) {
       const parent = (at - 1) >> 1;
       if (!this.#swapIfEarlier(at, parent)) return;
       at = parent;
@@ -62,7 +62,7 @@ export class ProbeSchedule {
   }
 
   #siftDown(from: number): void {
-    for (let at = from; ; ) {
+    for (let at = from; ;) {
       const left = 2 * at + 1;
       const child = this.#isEarlier(left + 1, left) ? left + 1 : left;
       if (!this.#swapIfEarlier(child, at)) return;

@@ -11,12 +11,7 @@ import type { ClockReading } from './hmac-signing-clock.ts';
 import { type ClockTolerance, checkFreshness, type Freshness, type SenderState } from './replay-protection.ts';
 
 export type HmacDropReason =
-  | 'hmac-missing'
-  | 'hmac-malformed'
-  | 'hmac-unknown-key'
-  | 'hmac-wrong'
-  | 'hmac-stale'
-  | 'hmac-replayed';
+  'hmac-missing' | 'hmac-malformed' | 'hmac-unknown-key' | 'hmac-wrong' | 'hmac-stale' | 'hmac-replayed';
 
 /** The keys and modes that an instance accepts, and its replay protection state. */
 export interface HmacPolicy {

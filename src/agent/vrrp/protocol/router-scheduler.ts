@@ -32,7 +32,7 @@ export function mergeSteps(steps: readonly ScheduledStep[]): Omit<ScheduledStep,
   const [before, after] = [new Map<string, Instance>(), new Map<string, Instance>()];
   for (const step of steps) {
     for (const [name, instance] of step.before) {
-      if (!before.has(name)) before.set(name, instance);
+      before.getOrInsert(name, instance);
       if (!step.after.has(name)) after.delete(name);
     }
     for (const [name, instance] of step.after) after.set(name, instance);

@@ -6,7 +6,7 @@ import type { Address } from '../../../model/address.ts';
 import type { Advertisement } from '../../wire/vrrp.ts';
 import type { Claim } from './address-conflicts.ts';
 import type { InstanceSetup } from './instance-setup.ts';
-import type { Effect, FoundAddressState, Instance, Restraints } from './instance-state.ts';
+import type { FoundAddressState, Instance, Restraints } from './instance-state.ts';
 import type { Hold } from './takeover-hold.ts';
 import type { InterfaceState, TrackedState, TrackerState } from './tracked-state.ts';
 
@@ -105,11 +105,6 @@ type RouterInput =
   | { readonly type: 'concede'; readonly instance: string; readonly cause: string }
   | { readonly type: 'addresses-removed'; readonly interface: string; readonly addresses: readonly Address[] }
   | { readonly type: 'stop'; readonly release: boolean };
-
-export interface RouterStep {
-  readonly router: Router;
-  readonly effects: readonly Effect[];
-}
 
 /**
  * The state of duplicate address detection for one instance. The instance may not become MASTER until its VIPs are

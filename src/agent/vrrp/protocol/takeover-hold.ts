@@ -77,10 +77,9 @@ export function listHoldFaults(holds: readonly Hold[], name: string, nowMs: numb
 const holdsByInstance = new WeakMap<readonly Hold[], Map<string, readonly Hold[]>>();
 
 function listHoldsOf(holds: readonly Hold[], name: string): readonly Hold[] {
-  const known = holdsByInstance.get(holds) ?? new Map<string, readonly Hold[]>();
-  const own = known.get(name) ?? holds.filter(({ instance }) => instance === null || instance === name);
-  holdsByInstance.set(holds, known.set(name, own));
-  return own;
+  return holdsByInstance
+    .getOrInsertComputed(holds, () => new Map())
+    .getOrInsertComputed(name, () => holds.filter(({ instance }) => instance === null || instance === name));
 }
 
 function getHoldEndMs({ untilMs, endsAlone }: Hold, { setup, priority, masterAdvertMs, heardAtMs, sinceMs }: Instance) {

@@ -18,6 +18,7 @@ export interface SystemFacts {
   /** The glibc version, such as `2.36`. null if it was not queried or the C library is not glibc. */
   readonly glibc: string | null;
   readonly libstdcxx: boolean;
+  readonly libatomic: boolean;
   /** Set if the SELinux policy denies executable memory to services, even if SELinux is only permissive at present. */
   readonly deniesExecmem?: true;
   readonly missingPrograms: readonly Program[];
@@ -43,7 +44,7 @@ export const systemFact: Fact<SystemQuery, Omit<SystemFacts, 'scriptUser'>> = {
 for v in ${PROGRAMS.join(' ')}; do command -v $v >/dev/null || echo "missing $v"; done
 [ ! -d /run/systemd/system ] || echo systemd
 for f in /sys/fs/selinux/booleans/*_execmem; do [ ! -r "$f" ] || { read -r v k <"$f"; echo "selinux \${f##*/} $v"; }; done
-for f in /usr/lib/*/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do [ ! -e "$f" ] || echo libstdcxx; done
+for v in libstdc++.so.6 libatomic.so.1; do for f in /usr/lib/*-linux-gnu /usr/lib64 /usr/lib; do [ ! -e $f/$v ] || echo $v; done; done
 ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getconf GNU_LIBC_VERSION 2>/dev/null || :`}`,
   parse(printed) {
     const lines = splitNonEmptyLines(printed);
@@ -56,7 +57,8 @@ ${release === null ? ':' : `[ -d '/opt/lvs-agent/releases/${release}' ] || getco
       distribution: parseDistribution(lines),
       systemd: lines.includes('systemd'),
       glibc: findValue('glibc') ?? null,
-      libstdcxx: lines.includes('libstdcxx'),
+      libstdcxx: lines.includes('libstdc++.so.6'),
+      libatomic: lines.includes('libatomic.so.1'),
       ...(EXECMEM_DENIALS.some((line) => lines.includes(line)) ? { deniesExecmem: true } : {}),
       missingPrograms: PROGRAMS.filter((program) => lines.includes(`missing ${program}`)),
     };

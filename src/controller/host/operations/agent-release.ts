@@ -99,11 +99,7 @@ function buildUnpackCommands(agent: AgentFacts, final: string, node: string): Co
 
 const VERIFY = 'cd "$0" && sha256sum -c --quiet manifest';
 
-/**
- * The shell command that verifies the checksums of all files in an agent release except the Node.js binary. It is used
- * if the binary is a hard link to one that is already installed and was verified then. Hashing its 127 MB again would
- * take seconds on a slow host.
- */
+/** Skips a Node.js binary that is a hard link to a verified one, because hashing it takes seconds on a slow host. */
 const VERIFY_WITHOUT_NODE = 'cd "$0" && grep -vx ".*  node" manifest | sha256sum -c --quiet';
 
 /** Removes the remains of a failed upload. */

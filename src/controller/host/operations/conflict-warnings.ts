@@ -1,7 +1,4 @@
-/**
- * Warns about other software that may change a director's addresses or IPVS table, and about a RIP that belongs to
- * another host. These warnings do not stop an apply.
- */
+/** Warns about software that may change a director's addresses or IPVS table, and about the RIP of another host. */
 
 import { formatEndpoint, getHostPrefix } from '../../../model/address.ts';
 import { type Finding, hostFinding } from '../../../model/finding.ts';
@@ -92,11 +89,7 @@ export function listMissingRipWarnings({ serves }: DesiredHost, { network: { add
   );
 }
 
-/**
- * Whether an IPVS service belongs to lvsctl, for use when the agent is not running and cannot be asked. This is true
- * for the configured services. It is also true for services in the fwmark range that the agent reserves for its
- * internal IPVS services.
- */
+/** Without a running agent, lvsctl counts as its own the configured services and those in its fwmark range. */
 function isManagedService(service: string, { listeners, reservedMarks: { first, last } }: DesiredDirector): boolean {
   const mark = Number(/^fwm (\d+)$/.exec(service)?.[1] ?? 0);
   return listeners.includes(service) || (mark >= first && mark <= last);

@@ -13,11 +13,7 @@ import { type Operation, runCommand, toOperationResult } from './host-operation-
 
 export const HOST_ROUTE_LABEL = 'default route';
 
-/**
- * Plans the routes that make the director a realserver's default gateway, and removes them when they are obsolete. For
- * missing routes, it only lists the change and returns no commands. `lvsctl apply` adds them separately, because it
- * must then check that SSH still works.
- */
+/** Missing routes get a change but no commands, because `apply` adds them itself and then checks SSH. */
 export const hostRouteOperation: Operation = {
   name: 'host route',
   done: 'removed the old default route',

@@ -24,8 +24,7 @@ export interface Change {
 }
 
 export type OperationResult =
-  | { readonly changes: readonly Change[]; readonly commands: readonly Command[] }
-  | { readonly nothing: string };
+  { readonly changes: readonly Change[]; readonly commands: readonly Command[] } | { readonly nothing: string };
 
 export interface OperationContext {
   readonly digest: Digest;

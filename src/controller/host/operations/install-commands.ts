@@ -2,15 +2,17 @@
 import type { Program, SystemFacts } from '../facts/os-and-architecture.ts';
 import { findModuleCommand } from './kernel-module-packages.ts';
 
+export type Installable = Program | 'libstdc++' | 'libatomic';
+
 interface Distribution {
   /** An ID or ID_LIKE value from os-release(5). */
   readonly ids: readonly string[];
   readonly install: string;
   /** The packages whose name differs from {@link PACKAGES}. */
-  readonly packages: Partial<Record<Program, string>>;
+  readonly packages: Partial<Record<Installable, string>>;
 }
 
-const PACKAGES: Readonly<Record<Program, string>> = {
+const PACKAGES: Readonly<Record<Installable, string>> = {
   ip: 'iproute2',
   sysctl: 'procps',
   modprobe: 'kmod',
@@ -19,6 +21,8 @@ const PACKAGES: Readonly<Record<Program, string>> = {
   nft: 'nftables',
   iptables: 'iptables',
   'iptables-legacy-restore': 'iptables',
+  'libstdc++': 'libstdc++6',
+  libatomic: 'libatomic1',
 };
 
 const DISTRIBUTIONS: readonly Distribution[] = [
@@ -32,20 +36,26 @@ const DISTRIBUTIONS: readonly Distribution[] = [
       sysctl: 'procps-ng',
       useradd: 'shadow-utils',
       'iptables-legacy-restore': 'iptables-legacy',
+      'libstdc++': 'libstdc++',
+      libatomic: 'libatomic',
     },
   },
   { ids: ['suse', 'opensuse'], install: 'zypper install', packages: {} },
-  { ids: ['arch'], install: 'pacman -S', packages: { sysctl: 'procps-ng' } },
+  {
+    ids: ['arch'],
+    install: 'pacman -S',
+    packages: { sysctl: 'procps-ng', 'libstdc++': 'gcc-libs', libatomic: 'gcc-libs' },
+  },
 ];
 
-export function listPackages(programs: readonly Program[], system: SystemFacts): string {
+export function listPackages(programs: readonly Installable[], system: SystemFacts): string {
   const own = findDistribution(system);
   return [...new Set(programs.map((program) => own?.packages[program] ?? PACKAGES[program]))].join(' ');
 }
 
 /** Leaves out the commands that are not known for the host's distribution. */
 export function listInstallCommands(
-  programs: readonly Program[],
+  programs: readonly Installable[],
   modules: readonly string[],
   system: SystemFacts,
 ): string[] {

@@ -1,7 +1,4 @@
-/**
- * Installs the same secret key on all directors, in the file exchange.key. The directors use it to authenticate the
- * state messages that they send to each other (peer sync).
- */
+/** Installs on all directors the same exchange.key, which authenticates their peer sync messages. */
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import { type Change, type Operation, runCommand, toOperationResult } from './host-operation-interface.ts';
 

@@ -50,7 +50,7 @@ export function checkPreconditions(
   ];
 }
 
-function checkDirector(desired: DesiredHost, { system, units, network, agent }: HostFacts): Finding[] {
+function checkDirector(desired: DesiredHost, { system, units, network }: HostFacts): Finding[] {
   const glibc = system.glibc?.split('.').map(Number) ?? null;
   const tooOld = glibc !== null && ((glibc[0] ?? 0) < 2 || ((glibc[0] ?? 0) === 2 && (glibc[1] ?? 0) < 28));
   return [
@@ -73,15 +73,6 @@ function checkDirector(desired: DesiredHost, { system, units, network, agent }: 
           ),
         ]
       : []),
-    ...(system.libstdcxx || agent?.state
-      ? []
-      : [
-          hostFinding(
-            'host.unsupported',
-            'the agent requires libstdc++.so.6',
-            'Install the package libstdc++6 (Debian) or libstdc++.',
-          ),
-        ]),
     ...checkConflictingServices(desired, units),
     ...(desired.director?.interfaces ?? []).flatMap((dip) => findMovedAddress(dip, network.addresses)),
   ];

@@ -1,23 +1,22 @@
-/** Finds the programs and firewall modules that an apply or the agent would need but the host lacks. */
+/** Finds the programs, libraries and firewall modules that an apply or the agent needs but the host lacks. */
 import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import type { Program } from '../facts/os-and-architecture.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { findMissingSupport } from './firewall/direct-rule-support.ts';
-import { listInstallCommands, listPackages } from './install-commands.ts';
+import { type Installable, listInstallCommands, listPackages } from './install-commands.ts';
 import { suggestModuleFix } from './kernel-module-packages.ts';
 
 const DIRECT_RULE_PURPOSE = 'let firewalld exempt balanced connections from connection tracking';
 
-type Need = readonly [Program, purpose: string];
+type Need = readonly [Installable, purpose: string];
 
 /** @param release - the hash of the agent release that a director should run */
 export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: string | null): Finding[] {
   const { system } = facts;
   const { programs, modules } = findMissingSupport(listAcceptRules(desired, facts), facts);
   const missing = [
-    ...listNeeds(desired, facts, release).filter(([program]) => system.missingPrograms.includes(program)),
+    ...listNeeds(desired, facts, release).filter(([name]) => isMissing(name, system)),
     ...programs.map((program): Need => [program, DIRECT_RULE_PURPOSE]),
   ];
   const moduleProblem = hostFinding(
@@ -29,6 +28,11 @@ export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: s
     ...(missing.length > 0 ? [describeMissing(missing, facts)] : []),
     ...(modules.length > 0 ? [moduleProblem] : []),
   ];
+}
+
+function isMissing(name: Installable, system: HostFacts['system']): boolean {
+  if (name === 'libatomic') return !system.libatomic;
+  return name === 'libstdc++' ? !system.libstdcxx : system.missingPrograms.includes(name);
 }
 
 function describeMissing(missing: readonly Need[], { system }: HostFacts): Finding {
@@ -45,11 +49,13 @@ function describeMissing(missing: readonly Need[], { system }: HostFacts): Findi
 function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | null): Need[] {
   const { director, sysctls, modules } = desired;
   const uploads = director !== null && release !== null && !facts.agent?.releases.includes(release);
-  const needs: [isNeeded: boolean, Program, purpose: string][] = [
+  const needs: [isNeeded: boolean, Installable, purpose: string][] = [
     [true, 'ip', 'read and set addresses and routes'],
     [Object.keys(sysctls).length > 0, 'sysctl', 'set kernel parameters'],
     [modules.some(({ name }) => facts.modules[name] !== 'loaded'), 'modprobe', 'load kernel modules'],
     [uploads, 'gzip', 'unpack the agent'],
+    [uploads && !facts.agent?.state, 'libstdc++', 'run the agent'],
+    [uploads, 'libatomic', 'run the agent'],
     [director !== null && !facts.system.scriptUser, 'useradd', 'create the user for scripts'],
   ];
   return [

@@ -1,7 +1,4 @@
-/**
- * The explanation that a plan shows for each sysctl that lvsctl sets. There is no explanation for sysctls that are set
- * only because the topology lists them.
- */
+/** What a plan says about each sysctl that lvsctl sets by itself. */
 
 /** The first match is used. A null value matches any value, and `*` matches an interface name. */
 const REASONS: readonly (readonly [key: string, value: string | null, reason: string])[] = [

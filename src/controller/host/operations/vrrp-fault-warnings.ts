@@ -1,7 +1,4 @@
-/**
- * Warns about VRRP instances in the FAULT state. `lvsctl apply` does not fix such faults, so its output must not
- * suggest that the director is healthy.
- */
+/** Warns about VRRP instances in FAULT, which `apply` does not repair. */
 
 import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';

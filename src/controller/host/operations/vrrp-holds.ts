@@ -1,7 +1,4 @@
-/**
- * Creates and removes holds. A hold is an instruction to the agent that stops a director from becoming MASTER while
- * `lvsctl apply` changes VRRP settings, or `lvsctl migrate` starts the agent.
- */
+/** Creates and removes holds, which keep a director from becoming MASTER during `apply` or `migrate`. */
 import type { Command } from '../../transport/shell/command.ts';
 import { AGENT_PATHS } from '../desired/agent-units.ts';
 import type { AgentFacts } from '../facts/agent-status.ts';

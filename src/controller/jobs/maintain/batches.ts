@@ -113,7 +113,7 @@ export function previewBatches(
   sizes: readonly BatchSize[],
 ): BatchPreview {
   const batches: string[][] = [];
-  for (let waiting = hosts; waiting.length > 0; ) {
+  for (let waiting = hosts; waiting.length > 0;) {
     const next = chooseNextBatch(config, states, waiting, getBatchSize(sizes, batches.length, hosts.length));
     if (next.hosts.length === 0) return { batches, objections: next.objections };
     const directors = next.hosts.filter(({ isDirector }) => isDirector);

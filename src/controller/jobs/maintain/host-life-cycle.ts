@@ -76,9 +76,7 @@ export class HostLifeCycle {
   /** Returns the trackers that were down before the host was taken out (`listExcusedTrackers`). */
   getExcusedTrackers(host: string): ReadonlySet<string> {
     // The first answer stays, so that an undo does not excuse what the work has broken.
-    const excused = this.#excusedTrackers.get(host) ?? new Set();
-    this.#excusedTrackers.set(host, excused);
-    return excused;
+    return this.#excusedTrackers.getOrInsert(host, new Set());
   }
 
   /**

@@ -98,7 +98,7 @@ function listWaiting({ run, records }: Rollout): MaintainedHost[] {
 async function runBatches(rollout: Rollout, failed: FailedHosts): Stop {
   const { run } = rollout;
   let stop = await start(rollout, failed);
-  for (let index = 0; stop === null && listWaiting(rollout).length > 0; ) {
+  for (let index = 0; stop === null && listWaiting(rollout).length > 0;) {
     await failed.handle();
     stop = await runNextBatch(rollout, getBatchSize(run.serial, index, run.hosts.length));
     if (stop === CALLED_OFF) stop = rollout.findStop();

@@ -55,9 +55,7 @@ export class Rollout {
   }
 
   get(host: string): HostRecord {
-    const record = this.#records.get(host) ?? { host, work: 'not begun', failure: null, seconds: 0 };
-    this.#records.set(host, record);
-    return record;
+    return this.#records.getOrInsert(host, { host, work: 'not begun', failure: null, seconds: 0 });
   }
 
   /** Records and reports a failure. That of an undo is added to the one that caused the undo. */

@@ -186,7 +186,7 @@ async function followJob(
   const isOver = (): boolean => signal.aborted || time.now() > deadline;
   let position = 0;
   const readOutput = async (): Promise<void> => {
-    for (const { size } = await file.stat(); position < size && !isOver(); ) {
+    for (const { size } = await file.stat(); position < size && !isOver();) {
       const { bytesRead } = await file.read(buffer, 0, CHUNK_BYTES, position);
       if (bytesRead === 0) return;
       position += bytesRead;

@@ -60,8 +60,7 @@ export function createHostReader(
 
   return {
     async read<Query, Result>(host: string, fact: Fact<Query, Result>, query: Query): Promise<Result> {
-      const known = answers.get(host) ?? new Map<string, Promise<unknown>>();
-      answers.set(host, known);
+      const known = answers.getOrInsert(host, new Map());
       const script = fact.script(query);
       if (!known.has(script)) {
         if (known.size >= MAX_QUESTIONS_PER_HOST)

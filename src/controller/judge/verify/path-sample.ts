@@ -42,7 +42,7 @@ export function samplePaths(
   let sampled = 0;
   for (const { service, destination, size } of rest.sort((a, b) => a.rank - b.rank)) {
     if (sampled < SAMPLE_PATHS) sampled += size;
-    else omitted.set(service.name, (omitted.get(service.name) ?? new Set<string>()).add(destination.name));
+    else omitted.getOrInsert(service.name, new Set()).add(destination.name);
   }
   // A realserver that a service has on several ports is tested on all of them or on none.
   for (const { service, destination } of all)

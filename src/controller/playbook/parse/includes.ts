@@ -76,7 +76,7 @@ export function findMatchingFiles(source: SourceFile, name: string): string[] {
   const folder = dirname(name);
   if (isTemplated(folder)) return [];
   const form = name.slice(name.lastIndexOf('/') + 1).split(/\{\{[\s\S]*?\}\}/);
-  const pattern = new RegExp(`^${form.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('.*')}$`);
+  const pattern = new RegExp(`^${form.map(RegExp.escape).join('.*')}$`);
   const names = source.context.files.list(resolve(dirname(source.path), folder));
   return names.filter((candidate) => pattern.test(candidate)).map((match) => join(folder, match));
 }

@@ -66,7 +66,7 @@ async function executeAll(execution: Execution, batch: readonly PreparedTask[]):
     if (result.failed) failing.add(entry.prepared);
     if (entry.prepared.invocations.at(-1) === entry.invocation) finishTask(execution, entry.prepared);
   };
-  for (let next = 0; next < queue.length && execution.state.status === 'ok'; ) {
+  for (let next = 0; next < queue.length && execution.state.status === 'ok';) {
     const first = queue[next]?.invocation as Invocation;
     Object.assign(first, first.prepareLater?.());
     // If an item of this task's loop has failed, the remaining items still run, but later tasks must not. The next SSH

@@ -31,7 +31,7 @@ export async function runItems(
 ): Promise<void> {
   const { options } = playBatch.run;
   const items = all.filter((item) => item.kind === 'block' || isSelectedByTags(item.settings.tags, options));
-  for (let at = 0; at < items.length && !options.stopping() && !shouldStop(); ) {
+  for (let at = 0; at < items.length && !options.stopping() && !shouldStop();) {
     const active = hosts.filter(isActive);
     const item = items[at];
     if (item === undefined || active.length === 0) return;

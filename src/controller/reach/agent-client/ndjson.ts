@@ -1,7 +1,4 @@
-/**
- * Splits a byte stream into NDJSON lines. JSON escapes newlines inside strings, so every newline ends a line. Empty
- * lines are keep-alives.
- */
+/** Splits a byte stream into NDJSON lines. Empty lines are keep-alives. */
 
 import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 

@@ -34,10 +34,7 @@ export interface RunningConfig {
   readonly generation: number;
   readonly hash: string;
   readonly config: Config;
-  /**
-   * The run that sent this configuration, according to the host's change log. Older lvsctl releases keep no history,
-   * but they do write that log.
-   */
+  /** From the host's change log, which older releases write too. They keep no history. */
   readonly logged: LoggedRun | null;
 }
 

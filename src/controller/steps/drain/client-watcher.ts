@@ -128,8 +128,7 @@ export class ClientWatcher {
       const contradictsCounters =
         listing?.items.length === 0 && collected.some((evidence) => countsEntries(state, evidence));
       const { items, isWhole } = listing === undefined || contradictsCounters ? UNREADABLE : listing;
-      const history = this.#histories.get(director) ?? new EntryHistory();
-      this.#histories.set(director, history);
+      const history = this.#histories.getOrInsert(director, new EntryHistory());
       return [director, { items: history.observe(items, time.now()), isWhole }] as const;
     });
     this.#tables = new Map(await Promise.all(tables));

@@ -75,10 +75,7 @@ export function resolveDrainTargets(config: Config, { names, services }: DrainRe
 
 function matchRealservers({ realservers }: Config, name: string): string[] {
   if (/[*?]/.test(name)) {
-    const pattern = name
-      .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
-      .replaceAll('*', '.*')
-      .replaceAll('?', '.');
+    const pattern = RegExp.escape(name).replaceAll('\\*', '.*').replaceAll('\\?', '.');
     return realservers
       .filter((realserver) => new RegExp(`^${pattern}$`).test(realserver.name))
       .map((realserver) => realserver.name);
@@ -170,7 +167,7 @@ export function findQuorumGaps(
 export function collectObjections(states: readonly AgentState[], find: (state: AgentState) => string[]): string[] {
   const at = new Map<string, string[]>();
   for (const state of states) {
-    for (const found of find(state)) at.set(found, [...(at.get(found) ?? []), state.director]);
+    for (const found of find(state)) at.getOrInsert(found, []).push(state.director);
   }
   return [...at].map(([found, directors]) =>
     directors.length === states.length ? found : `on ${directors.join(' and ')}: ${found}`,
@@ -237,9 +234,8 @@ export interface DrainSettings {
 }
 
 /**
- * Builds the drain requests for the agents. A realserver that is already drained on every director is skipped, so that
- * the existing drain keeps its original requester and end time. However, the realserver is not skipped if a new reason
- * or duration is given.
+ * A realserver that is drained on every director is skipped, so that its drain keeps its requester and end time, unless
+ * a new reason or duration is given.
  */
 export function buildDrainBodies(
   states: readonly AgentState[],
@@ -268,10 +264,7 @@ export function buildDrainBodies(
   });
 }
 
-/**
- * Finds an existing drain of this realserver that matches the requested drain. A drain for all services matches only a
- * request for all services. Drains for individual services match only a request for individual services.
- */
+/** A drain for all services and drains for single services match only a request of the same kind. */
 function findMatchingDrain(state: AgentState, { realserver, services, isWhole }: DrainTarget) {
   const found = services.map((service) => findActiveDrain(state, realserver, service));
   const fits = found.every(

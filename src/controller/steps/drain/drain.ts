@@ -15,10 +15,7 @@ import { getSilenceLimit } from './entry-clients.ts';
 import { getDrainProgress, isDrainedAt, type RemainingConnections } from './progress.ts';
 import type { OpenRealserver } from './realserver-sockets.ts';
 
-/**
- * How long to wait for weight 0 to appear in the kernel. The agent updates the kernel before it responds, so any IPVS
- * error is reported within this time.
- */
+/** The agent updates the kernel before it responds, so weight 0 or an IPVS error appears within this time. */
 const ZERO_WEIGHT_TIMEOUT_MS = 5_000;
 const POLL_MS = 1_000;
 
@@ -80,10 +77,7 @@ export interface DrainResult {
   readonly warnings: readonly string[];
 }
 
-/**
- * Drains the realservers on all directors. If a director fails, the drain continues on the other directors. The failure
- * is returned, not thrown.
- */
+/** A director's failure is returned, not thrown, and the drain continues on the others. */
 export async function drain(options: DrainOptions): Promise<DrainResult> {
   const { targets, requests, owner, waitMs, time = SYSTEM_POLL_CLOCK } = options;
   const broadcast = new DirectorBroadcast(options.directors, time);

@@ -209,8 +209,7 @@ async function releaseHolds({ move, directors, warn }: HandOverOptions, held: Re
 }
 
 type TransferResult =
-  | { readonly outcome: 'taken'; readonly seconds: number }
-  | Extract<HandOverResult, { outcome: 'failed' }>;
+  { readonly outcome: 'taken'; readonly seconds: number } | Extract<HandOverResult, { outcome: 'failed' }>;
 
 async function transferRole(options: HandOverOptions): Promise<TransferResult> {
   const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;

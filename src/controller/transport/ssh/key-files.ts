@@ -11,7 +11,7 @@ const OPENSSH_KEY_MAGIC = 'openssh-key-v1\0';
 /** Splits data into its length-prefixed strings (RFC 4251 section 5), as far as they are complete. */
 function splitStrings(data: Buffer): Buffer[] {
   const strings: Buffer[] = [];
-  for (let at = 0; at + 4 <= data.length; ) {
+  for (let at = 0; at + 4 <= data.length;) {
     const end = at + 4 + data.readUInt32BE(at);
     if (end > data.length) break;
     strings.push(data.subarray(at + 4, end));

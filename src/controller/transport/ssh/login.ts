@@ -37,10 +37,7 @@ export function createKeyring(prompts: SecretPrompts): Keyring {
   const loaded = new Map<string, ParsedKey | UnusableKey | undefined>();
   const unlocked = new Map<string, Promise<ParsedKey | UnusableKey | undefined>>();
   return {
-    load(file) {
-      if (!loaded.has(file)) loaded.set(file, loadKey(file, null));
-      return loaded.get(file);
-    },
+    load: (file) => loaded.getOrInsertComputed(file, () => loadKey(file, null)),
     unlock(file) {
       const key = unlocked.get(file) ?? askPassphrase(prompts, file).then((passphrase) => loadKey(file, passphrase));
       unlocked.set(file, key);

@@ -78,9 +78,7 @@ export class RejectedLogins {
   }
 
   #get(key: string): LoginRecord {
-    const record = this.#records.get(key) ?? { hasWorked: false };
-    this.#records.set(key, record);
-    return record;
+    return this.#records.getOrInsert(key, { hasWorked: false });
   }
 }
 

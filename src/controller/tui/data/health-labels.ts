@@ -25,11 +25,9 @@ export function findChecks(
   realserver: string | null,
   port?: number,
 ): readonly CheckState[] {
-  let index = checkIndexes.get(checks);
-  if (index === undefined) {
-    index = Map.groupBy(checks, (item) => `${item.service}${KEY_SEPARATOR}${item.realserver}`);
-    checkIndexes.set(checks, index);
-  }
+  const index = checkIndexes.getOrInsertComputed(checks, () =>
+    Map.groupBy(checks, (item) => `${item.service}${KEY_SEPARATOR}${item.realserver}`),
+  );
   const found = index.get(`${service}${KEY_SEPARATOR}${realserver}`) ?? [];
   return port === undefined || found[0]?.port === undefined ? found : found.filter((check) => check.port === port);
 }

@@ -42,7 +42,7 @@ function compilePattern(text: string): RegExp {
   try {
     return new RegExp(text, 'i');
   } catch {
-    return new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+    return new RegExp(RegExp.escape(text), 'i');
   }
 }
 

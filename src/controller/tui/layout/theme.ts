@@ -4,16 +4,7 @@
  */
 
 export type Tone =
-  | 'good'
-  | 'bad'
-  | 'attention'
-  | 'dim'
-  | 'strong'
-  | 'head'
-  | 'title'
-  | 'accent'
-  | 'secondAccent'
-  | 'plain';
+  'good' | 'bad' | 'attention' | 'dim' | 'strong' | 'head' | 'title' | 'accent' | 'secondAccent' | 'plain';
 
 export interface Theme {
   readonly hasColor: boolean;

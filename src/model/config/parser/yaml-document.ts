@@ -280,6 +280,6 @@ function mergeInto(merged: Map<string, Raw>, raw: Raw, location: NodeLocation, s
       state.findings.push(createErrorAt(source.position, message, location.path));
       continue;
     }
-    for (const [key, value] of source.entries) if (!merged.has(key)) merged.set(key, value);
+    for (const [key, value] of source.entries) merged.getOrInsert(key, value);
   }
 }

@@ -16,7 +16,7 @@ function checkGreChecksums({ config, report }: RuleContext): void {
         expected: 'the same `checksum` in both services, or another tunnel `type`',
       });
     }
-    for (const { name } of realservers) if (!first.has(name)) first.set(name, { service, checksum: tunnel.checksum });
+    for (const { name } of realservers) first.getOrInsert(name, { service, checksum: tunnel.checksum });
   }
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type CheckState,
@@ -96,8 +96,8 @@ describe('the status of a check', () => {
     expect(next(weighed, { ok: true, latencyMs: 1 }).weight).toBeNull();
   });
 
-  it('starts after a random part of the warmup', () => {
-    fc.assert(
+  it('starts after a random part of the warmup', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 0.999, noNaN: true }), (random) => {
         const { nextMs } = createCheckState('unknown', TIMING, 100, random);
         expect(nextMs).toBeGreaterThanOrEqual(100);
@@ -106,7 +106,7 @@ describe('the status of a check', () => {
     );
   });
 
-  it('changes only after enough consecutive results, for any sequence', () => {
+  it('changes only after enough consecutive results, for any sequence', async () => {
     const timing = fc.record({
       intervalMs: fc.integer({ min: 100, max: 10_000 }),
       timeoutMs: fc.constant(100),
@@ -115,7 +115,7 @@ describe('the status of a check', () => {
       rise: fc.integer({ min: 1, max: 4 }),
       warmupMs: fc.constant(0),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(timing, fc.array(fc.constantFrom('+', '-'), { maxLength: 60 }), (given, results) => {
         const verdicts: HealthStatus[] = ['up', ...play('up', results.join(''), given).map(({ verdict }) => verdict)];
         for (const [index, verdict] of verdicts.entries()) {

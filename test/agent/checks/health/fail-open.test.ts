@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import {
   computeFailOpenRules,
@@ -131,9 +131,9 @@ describe('fail-open', () => {
     expect(computeFailOpenRules(config.services[0]!)).toEqual({ share: 0.8, windowMs: 10_100, settleMs: 5_200 });
   });
 
-  it('keeps only failing realservers that were up before, and none when all are up', () => {
+  it('keeps only failing realservers that were up before, and none when all are up', async () => {
     const anyStep = fc.record({ byMs: fc.integer({ min: 0, max: 9_000 }), down: fc.subarray(NAMES) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
         const harness = new FailOpenHarness();
         const lived = new Set(NAMES);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ProbeSchedule } from '../../../../src/agent/checks/health/probe-schedule.ts';
 
@@ -11,11 +11,11 @@ class SlowSchedule {
   }
 }
 
-it('returns due keys in time order, like a sorted list', () => {
+it('returns due keys in time order, like a sorted list', async () => {
   const key = fc.integer({ min: 0, max: 30 }).map(String);
   const atMs = fc.integer({ min: 0, max: 1_000 });
   const op = fc.constantFrom('set', 'delete', 'take');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(op, key, atMs), { maxLength: 300 }), (steps) => {
       const schedule = new ProbeSchedule();
       const slow = new SlowSchedule();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HealthStatus } from '../../../../src/agent/checks/health/check-state.ts';
 import { evaluateHealthyWeight, evaluateTrackedService } from '../../../../src/agent/checks/health/service-tracker.ts';
@@ -15,9 +15,9 @@ describe('a tracked service', () => {
     expect(evaluateHealthyWeight({ alive, undecided }, needed)).toBe(verdict);
   });
 
-  it('is never unknown once all results are in, and never gets worse with more healthy weight', () => {
+  it('is never unknown once all results are in, and never gets worse with more healthy weight', async () => {
     const weight = fc.integer({ min: 0, max: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(weight, weight, fc.integer({ min: 1, max: 100 }), (alive, more, needed) => {
         expect(evaluateHealthyWeight({ alive, undecided: 0 }, needed)).not.toBe('unknown');
         if (evaluateHealthyWeight({ alive, undecided: 0 }, needed) === 'up')

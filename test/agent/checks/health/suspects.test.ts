@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chooseSuspects, getLateMs, updateUsualMs } from '../../../../src/agent/checks/health/suspects.ts';
 
@@ -26,13 +26,13 @@ describe('chooseSuspects', () => {
     expect(chooseSuspects(toMembers(letters)).join('')).toBe(expected);
   });
 
-  it('never chooses more than half, nor a realserver without a doubt', () => {
+  it('never chooses more than half, nor a realserver without a doubt', async () => {
     const property = fc.property(fc.array(fc.constantFrom('.', 'F', 'L', 'S'), { maxLength: 9 }), (letters) => {
       const chosen = chooseSuspects(toMembers(letters));
       expect(2 * chosen.length).toBeLessThanOrEqual(letters.length);
       expect(chosen.map((name) => letters[name])).not.toContain('.');
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type ResponseHead, ResponseReader } from '../../../../src/agent/checks/probes/http-response.ts';
 
@@ -118,13 +118,13 @@ describe('a response', () => {
     expect(read([bytes(`HTTP/1.1 ${status} X\r\nContent-Length: 7\r\n\r\n`)])).toMatchObject({ complete: true });
   });
 
-  it('round-trips for any status, headers, body and split points', () => {
+  it('round-trips for any status, headers, body and split points', async () => {
     const token = fc
       .stringMatching(/^[A-Za-z-]{1,12}$/)
       .filter((name) => !/^(content-length|transfer-encoding)$/i.test(name));
     const parts = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 });
     const cuts = fc.array(fc.integer({ min: 0, max: 400 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 200, max: 599 }),
         fc.dictionary(token, fc.stringMatching(/^[!-~]{0,20}$/)),
@@ -157,8 +157,8 @@ describe('a response', () => {
     );
   });
 
-  it('never throws on arbitrary bytes', () => {
-    fc.assert(
+  it('never throws on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 60 })),
         (parts) =>
@@ -168,7 +168,7 @@ describe('a response', () => {
           ),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 60 })),
         (parts) =>

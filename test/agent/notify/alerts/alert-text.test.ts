@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { healthChangeToEvent, stateChangeToEvent } from '../../../../src/agent/notify/alerts/alert-builder.ts';
 import { getRetryDelayMs } from '../../../../src/agent/notify/alerts/alert-delivery.ts';
@@ -77,11 +77,11 @@ describe('a secret', () => {
 });
 
 describe('the retry delay', () => {
-  it('doubles from a few seconds up to a limit of ten minutes', () => {
+  it('doubles from a few seconds up to a limit of ten minutes', async () => {
     expect([1, 2, 3, 8, 50, 5_000].map((failures) => getRetryDelayMs(failures, 0))).toEqual([
       2_500, 5_000, 10_000, 300_000, 300_000, 300_000,
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1e6 }), fc.double({ min: 0, max: 0.999, noNaN: true }), (n, random) => {
         const delayMs = getRetryDelayMs(n, random);
         expect(delayMs).toBeGreaterThanOrEqual(getRetryDelayMs(n, 0));

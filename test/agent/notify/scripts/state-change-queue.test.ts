@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { NotifiedState } from '../../../../src/agent/notify/instances-and-sync-groups.ts';
 import {
@@ -37,9 +37,9 @@ it('collapses an empty queue to an empty queue', () => {
   expect(collapseQueue([], 'MASTER')).toEqual({ waiting: [], skipped: [] });
 });
 
-it('stays bounded, drops the final state only if it is already notified, and reports skipped states', () => {
+it('stays bounded, drops the final state only if it is already notified, and reports skipped states', async () => {
   const stateArbitrary = fc.constantFrom<NotifiedState>('MASTER', 'BACKUP', 'FAULT', 'STOP');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(stateArbitrary, { maxLength: 60 }), stateArbitrary, (states, last) => {
       let waiting: readonly StateChange[] = [];
       let skippedCount = 0;

@@ -1,7 +1,7 @@
 import fs, { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ConfigStore } from '../../../../src/agent/config/config-store.ts';
 import { removeServices } from '../../../../src/agent/vrrp/files/remove-services.ts';
@@ -46,13 +46,13 @@ it('ignores the cache after another program has replaced config.json, until the 
   expect(readVrrpConfig(fs, path)).toMatchObject({ self: 'lb2', format: 1 });
 });
 
-it('removes only the services, whatever the texts and the layout', () => {
+it('removes only the services, whatever the texts and the layout', async () => {
   const text = fc.constantFrom('"services":[', '\\', '"', ']}', '[{', 'é\\"', 'services');
   const item = fc.record({ name: text, track: fc.record({ services: fc.array(fc.record({ name: text })) }) });
   const config = fc
     .record({ cluster: text, instances: fc.array(item), services: fc.array(item), 'my"services': fc.array(item) })
     .chain((value) => fc.shuffledSubarray(Object.entries(value), { minLength: 4 }).map(Object.fromEntries));
-  fc.assert(
+  await fc.assert(
     fc.property(config, fc.nat(2), (value, indent) => {
       const json = Buffer.from(JSON.stringify({ self: 'a', config: value }, null, indent));
       const services = value.services.length === 0 ? [] : [{}];

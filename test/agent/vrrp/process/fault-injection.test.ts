@@ -28,7 +28,7 @@
  *
  * A hand-over that is running at T may make a lower priority MASTER within the limit. It is then preempted as usual.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { masterDownMs, PROBE_ROUND_MS, skewMs } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import type { Config } from '../../../../src/model/config/config.ts';
@@ -353,8 +353,8 @@ const REGRESSIONS: readonly Scenario[] = [
 describe('directors under random faults', () => {
   it(
     `converge to one stable MASTER in time (${RUNS} runs)`,
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(scenario, (input) => new Run(input).play()),
         { numRuns: RUNS, examples: REGRESSIONS.map((input): [Scenario] => [input]) },
       );

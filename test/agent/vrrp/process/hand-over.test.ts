@@ -1,5 +1,5 @@
 /** Tests the planned hand-over (make before break) between complete event loops, including packet loss. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ToVrrp } from '../../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
@@ -323,8 +323,8 @@ describe('with random packet loss and delays', () => {
     act: fc.constantFrom(...Object.values(ACTS)),
   });
 
-  it('at least one director has the VIP at every moment of a hand-over', { timeout: 300_000 }, () => {
-    fc.assert(
+  it('at least one director has the VIP at every moment of a hand-over', { timeout: 300_000 }, async () => {
+    await fc.assert(
       fc.property(fc.boolean(), fc.array(turn, { maxLength: 30 }), (isSupervised, turns) => {
         const { segment, a, b } = electMaster({ track, advertIntervalMs: 200 }, 15_000);
         b.isSupervised = isSupervised;

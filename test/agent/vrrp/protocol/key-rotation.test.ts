@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import {
   finishRotation,
@@ -148,8 +148,8 @@ describe('directors that are reconfigured one at a time', () => {
 
   it(
     'accept the advertisements of all others at every step',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(wanted, fc.array(step, { maxLength: 60 }), (first, steps) => {
           const directors = new Directors(first);
           for (const take of steps) {

@@ -163,7 +163,7 @@ function checkPacket(
 function flood(count: number): Map<string, number> {
   const random = seededRandom(inject('seed'));
   const verdicts = new Map<string, number>();
-  for (let index = 0; index < count; ) {
+  for (let index = 0; index < count;) {
     const form = pick(random, PACKET_VARIANTS);
     let router = startRouter(form, pick(random, ['BACKUP', 'MASTER', 'FAULT']));
     const senders: Senders = new Map();

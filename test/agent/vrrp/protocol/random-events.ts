@@ -1,5 +1,5 @@
 /** Random histories of events for a router with a sync group of two instances and one other instance. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { InstanceSetup } from '../../../../src/agent/vrrp/protocol/instance-setup.ts';
 import type { FoundAddressState } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { resolveSetups } from '../../../../src/agent/vrrp/protocol/resolve-setups.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { aheadMs, incrementSequence, isAfter, sequenceAt } from '../../../../src/agent/vrrp/protocol/hmac-sequence.ts';
 import { nextSequence, type SigningClock } from '../../../../src/agent/vrrp/protocol/hmac-signing-clock.ts';
@@ -38,8 +38,8 @@ describe('a sequence number', () => {
     expect(aheadMs(sequenceAt(2 ** 32 * 1000 + 2_000), 2 ** 32 * 1000 - 1_000)).toBeCloseTo(3_000, 0);
   });
 
-  it('converts to a time offset that is accurate to one tick', () => {
-    fc.assert(
+  it('converts to a time offset that is accurate to one tick', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 4e12 }), fc.integer({ min: -1e9, max: 1e9 }), (ms, by) => {
         expect(Math.abs(aheadMs(sequenceAt(ms + by), ms) - by)).toBeLessThan(0.05);
       }),
@@ -118,12 +118,12 @@ describe('an advertisement from a known sender', () => {
 
   it(
     'is never accepted twice, in any order and with any timing',
-    () => {
+    async () => {
       const arrival = fc.record({
         sent: fc.integer({ min: -20_000, max: 20_000 }),
         afterMs: fc.integer({ min: 0, max: 3_000 }),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(arrival, { maxLength: 60 }), (arrivals) => {
           let [ms, sender] = [0, undefined as SenderState | undefined];
           const accepted = new Set<bigint>();
@@ -201,8 +201,8 @@ describe('a sender and a receiver', () => {
 
   it(
     'keep working through clock steps, restarts and up to two lost advertisements in a row',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(fc.array(turn, { maxLength: 80 }), fc.integer({ min: 10, max: 10_000 }), (turns, intervalMs) => {
           const pair = new Pair(intervalMs);
           for (const item of turns) {

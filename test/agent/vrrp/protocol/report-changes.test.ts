@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { applyChanges, ReportEncoder } from '../../../../src/agent/vrrp/protocol/report-changes.ts';
 import { instanceReport } from '../../instance-report-fixture.ts';
@@ -6,7 +6,7 @@ import { instanceReport } from '../../instance-report-fixture.ts';
 const toReport = (instances) => ({ type: 'report' as const, latenessMs: { last: 0, worst: 0 }, instances });
 const overTheWire = (message) => JSON.parse(JSON.stringify(message));
 
-it('restores every report from its changes', () => {
+it('restores every report from its changes', async () => {
   const fields = fc.record(
     {
       state: fc.constantFrom('MASTER', 'BACKUP'),
@@ -21,7 +21,7 @@ it('restores every report from its changes', () => {
     ...toReport([instanceReport({ ...a, name: 'a' }), instanceReport({ ...b, name: 'b' })]),
     ...status,
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(report, fc.array(report), (first, later) => {
       const encoder = new ReportEncoder();
       encoder.reset(first);

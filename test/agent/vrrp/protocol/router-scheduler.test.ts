@@ -1,6 +1,6 @@
 /** Tests that limiting an event to its instances changes the cost and nothing else. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { batchEffects } from '../../../../src/agent/vrrp/protocol/batch-effects.ts';
 import { DeadlineQueue } from '../../../../src/agent/vrrp/protocol/deadline-queue.ts';
@@ -29,7 +29,7 @@ const lostAddress: RouterEvent = {
 const extras = fc.array(fc.option(fc.oneof(claim, fc.constant(lostAddress)), { freq: 2 }), { maxLength: 60 });
 
 describe('the scheduler', () => {
-  it('gives the same effects, state and deadlines as stepping all instances, and its events replay exactly', () => {
+  it('gives the same effects, state and deadlines as stepping all instances, and its events replay exactly', async () => {
     const check = ([found, steps], more, probes) => {
       const scheduler = new RouterScheduler(0);
       let [whole, replayed, nowMs] = [newRouter(0), newRouter(0), 0];
@@ -61,7 +61,7 @@ describe('the scheduler', () => {
         if (more[index]) apply(more[index]);
       }
     };
-    fc.assert(fc.property(history, extras, fc.boolean(), check), { numRuns: 150 });
+    await fc.assert(fc.property(history, extras, fc.boolean(), check), { numRuns: 150 });
   });
 
   describe.each([null, 'all'])('with 300 instances in sync group %s', (syncGroup) => {
@@ -126,23 +126,23 @@ describe('the scheduler', () => {
   });
 });
 
-it('keeps the order of the effects of each instance in a batch', () => {
+it('keeps the order of the effects of each instance in a batch', async () => {
   const type = fc.constantFrom('add-addresses', 'delete-addresses', 'silence-addresses', 'unsilence-addresses');
   const effect = fc
     .tuple(type, fc.constantFrom('a', 'b', 'c'))
     .map(([type, instance]) => ({ type, instance, addresses: [instance] }));
   const listTypes = (effects, vip: string) =>
     effects.filter(({ addresses }) => addresses.includes(vip)).map(({ type }) => type);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(effect), (effects) => {
       for (const vip of 'abc') expect(listTypes(batchEffects(effects), vip)).toEqual(listTypes(effects, vip));
     }),
   );
 });
 
-it('keeps the deadlines like a plain list', () => {
+it('keeps the deadlines like a plain list', async () => {
   const change = fc.tuple(fc.nat(20).map(String), fc.option(fc.nat(50)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { size: 'medium' }), (changes) => {
       const [queue, model] = [new DeadlineQueue(), new Map<string, number | null>()];
       for (const [name, atMs] of changes) {

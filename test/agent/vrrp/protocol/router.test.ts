@@ -1,6 +1,6 @@
 /** Property tests that send random events to a router and check its invariants after each one. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Effect, FoundAddressState, Instance } from '../../../../src/agent/vrrp/protocol/instance-state.ts';
 import { acceptPacket } from '../../../../src/agent/vrrp/protocol/packet-validation.ts';
@@ -97,31 +97,30 @@ function checkTransitions({ before, after, effects, event: one }: StepResult): v
 const IDEMPOTENT_EVENTS: readonly RouterEvent['type'][] = ['config', 'interfaces', 'tracking', 'ready', 'yield'];
 
 describe('after every event', { timeout: 300_000 }, () => {
-  const everyStep = (check: (step: StepResult) => void): void =>
-    fc.assert(fc.property(history, (item) => play(item, check)));
+  const everyStep = (check: (step: StepResult) => void) => fc.assert(fc.property(history, (item) => play(item, check)));
 
-  it('each instance runs exactly the timers of its state, and no sync group is partly MASTER', () => {
-    everyStep(({ after }) => expect(findBrokenInvariant(after)).toBeUndefined());
+  it('each instance runs exactly the timers of its state, and no sync group is partly MASTER', async () => {
+    await everyStep(({ after }) => expect(findBrokenInvariant(after)).toBeUndefined());
   });
 
-  it('a timer is set whenever an instance needs one', () => {
-    everyStep(({ after, nowMs }) => expect(isStuckWithoutTimer(after, nowMs)).toBe(false));
+  it('a timer is set whenever an instance needs one', async () => {
+    await everyStep(({ after, nowMs }) => expect(isStuckWithoutTimer(after, nowMs)).toBe(false));
   });
 
-  it('no event is reported as unexpected', () => {
-    everyStep(({ effects }) => expect(effects.filter(({ type }) => type === 'unexpected')).toEqual([]));
+  it('no event is reported as unexpected', async () => {
+    await everyStep(({ effects }) => expect(effects.filter(({ type }) => type === 'unexpected')).toEqual([]));
   });
 
-  it('the next deadline is in the future after at most three time events', () => {
-    everyStep(({ after, nowMs }) => {
+  it('the next deadline is in the future after at most three time events', async () => {
+    await everyStep(({ after, nowMs }) => {
       let router = after;
       for (let turn = 0; turn < 3; turn++) router = stepRouter(router, { type: 'time' }, nowMs).router;
       expect(nextDeadlineMs(router, nowMs) ?? Number.POSITIVE_INFINITY).toBeGreaterThan(nowMs);
     });
   });
 
-  it('repeating an idempotent event has no effects and changes no state', () => {
-    everyStep(({ after, event: one, nowMs }) => {
+  it('repeating an idempotent event has no effects and changes no state', async () => {
+    await everyStep(({ after, event: one, nowMs }) => {
       if (!IDEMPOTENT_EVENTS.includes(one.type)) return;
       const again = stepRouter(after, one, nowMs);
       expect(again.effects).toEqual([]);
@@ -129,16 +128,16 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('repeating an advertisement causes no transition', () => {
-    everyStep(({ after, event: one, nowMs }) => {
+  it('repeating an advertisement causes no transition', async () => {
+    await everyStep(({ after, event: one, nowMs }) => {
       if (one.type !== 'advertisement') return;
       const { effects } = stepRouter(after, one, nowMs);
       expect(effects.filter(({ type }) => type === 'transition')).toEqual([]);
     });
   });
 
-  it('the addresses in the kernel match the instance states, and every state change is reported', () => {
-    fc.assert(
+  it('the addresses in the kernel match the instance states, and every state change is reported', async () => {
+    await fc.assert(
       fc.property(history, (item) => {
         const held = item[0] === 'absent' ? [] : SETUPS.flatMap(({ addresses }) => addresses.map(label));
         const kernel: Kernel = { held: new Set(held), silent: new Set() };
@@ -151,8 +150,8 @@ describe('after every event', { timeout: 300_000 }, () => {
     );
   });
 
-  it('an instance with a permanent hold does not become MASTER', () => {
-    fc.assert(
+  it('an instance with a permanent hold does not become MASTER', async () => {
+    await fc.assert(
       fc.property(history, (item) => {
         play(item, ({ before, after, event: each }) => {
           const isHeld = (member: string): boolean =>
@@ -171,8 +170,8 @@ describe('after every event', { timeout: 300_000 }, () => {
     );
   });
 
-  it('an event that is not valid in the current state is reported and changes nothing', () => {
-    everyStep(({ after, nowMs }) => {
+  it('an event that is not valid in the current state is reported and changes nothing', async () => {
+    await everyStep(({ after, nowMs }) => {
       for (const instance of Object.values(after.instances)) {
         const found = step(instance, { type: 'startup', found: 'absent' }, nowMs);
         const isStalled = found.effects.length > 1;
@@ -184,8 +183,8 @@ describe('after every event', { timeout: 300_000 }, () => {
     });
   });
 
-  it('replaying the step from JSON gives the same state and effects', () => {
-    fc.assert(
+  it('replaying the step from JSON gives the same state and effects', async () => {
+    await fc.assert(
       fc.property(history, (item) => {
         play(item, ({ before, after, effects, event: each, nowMs }) => {
           const again = stepRouter(JSON.parse(JSON.stringify(before)) as Router, each, nowMs);

@@ -292,7 +292,7 @@ describe('announcements', () => {
       now,
     );
     const rounds: [number, number][] = [];
-    for (const end = now + 125_000; now <= end; ) {
+    for (const end = now + 125_000; now <= end;) {
       for (const effect of effects) if (effect.type === 'announce') rounds.push([now - NOW - 3000, effect.rounds]);
       now = nextDeadlineMs(instance) ?? end + 1;
       ({ instance, effects } = step(instance, TIME, now));

@@ -2,7 +2,7 @@
  * Generates a keepalived.conf from the importer's grammar, with repeated, reordered and out-of-range statements. Each
  * file has what keepalived needs to start: a VRID, an interface and a VIP in every instance.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CHECKER_GRAMMAR, VRRP_GRAMMAR } from '../../../../src/controller/convert/keepalived/import/grammar.ts';
 
 const BAD_NUMBERS = ['0', '-1', '3;', '7s', 'x', '2.5', '300', '70000', '99999999999'];
@@ -158,8 +158,8 @@ const ESSENTIAL = /^(interface|(unicast|mcast)_src_ip)$/;
  * @param usesAllKeywords - also uses the keywords that the comparison with keepalived does not know, with arguments
  * that make no sense.
  */
-export function generateConfig(seed: number, usesAllKeywords = false): string {
-  const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 5000 });
+export async function generateConfig(seed: number, usesAllKeywords = false) {
+  const draws = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 5000 });
   const below = (limit) => draws.pop() % limit;
   const pick = (choices) => choices[below(choices.length)];
   const some = (min, max, make) => Array.from({ length: min + below(max - min + 1) }, (_, index) => make(index));

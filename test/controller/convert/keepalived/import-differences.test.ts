@@ -174,18 +174,20 @@ virtual_server 10.77.1.${100 + index} 80 {\nprotocol TCP\nreal_server 10.77.2.${
 describe('a generated file', { timeout: 900_000 }, () => {
   const seeds = Array.from({ length: inject('soak') ? 3000 : 20 }, (_, index) => inject('seed') + index);
 
-  it('gives a valid topology', () => {
+  it('gives a valid topology', async () => {
     for (const seed of seeds) {
-      const { text } = importSample('dup-vs', () => generateConfig(seed));
+      const config = await generateConfig(seed);
+      const { text } = importSample('dup-vs', () => config);
       expect(loadTopology(text, 'topology.yaml').problems, `seed ${seed}`).toBeUndefined();
     }
   });
 
-  it('with nonsense for any keyword leaves open only the names of things on the director', () => {
+  it('with nonsense for any keyword leaves open only the names of things on the director', async () => {
     const isName =
       /expected (an absolute path|a user name|a group name|an interface name such|the name of a process)|no process can have/;
     for (const seed of seeds) {
-      const { text } = importSample('dup-vs', () => removeIncompleteLines(generateConfig(seed, true)));
+      const config = removeIncompleteLines(await generateConfig(seed, true));
+      const { text } = importSample('dup-vs', () => config);
       const { problems = [] } = loadTopology(text, 'topology.yaml');
       const errors = problems.filter(({ severity }) => severity === 'error').map(formatProblem);
       expect(

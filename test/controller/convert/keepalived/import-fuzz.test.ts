@@ -1,7 +1,7 @@
 /** Fuzzes the importer: any input must yield a topology, open questions or errors, and must never throw. */
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { parseDocument } from 'yaml';
 import { importKeepalived } from '../../../../src/controller/convert/keepalived/import/import-keepalived.ts';
@@ -87,15 +87,15 @@ function expectTopologyOrErrors(text: string): void {
 }
 
 describe('importKeepalived', () => {
-  it('survives random edits of a valid file', { timeout: 900_000 }, () => {
-    fc.assert(fc.property(mutated, expectTopologyOrErrors), {
+  it('survives random edits of a valid file', { timeout: 900_000 }, async () => {
+    await fc.assert(fc.property(mutated, expectTopologyOrErrors), {
       numRuns: inject('soak') ? 5_000 : 60,
       seed: inject('seed'),
     });
   });
 
-  it('survives arbitrary text', { timeout: 900_000 }, () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), expectTopologyOrErrors), {
+  it('survives arbitrary text', { timeout: 900_000 }, async () => {
+    await fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), expectTopologyOrErrors), {
       numRuns: inject('soak') ? 5_000 : 60,
       seed: inject('seed'),
     });

@@ -18,7 +18,7 @@ const BODY = '7f7c4382a822630c47e574a387be528556dae7a1e1871e4d11e4c5c2768c467c';
 describe('fact parsers', () => {
   it('parses system facts, with null for unknown values', () => {
     const printed =
-      'kernel 6.1.176\nos "rhel fedora"\nos rocky\narch x64\nsystemd\nlibstdcxx\nmissing gzip\nglibc 2.36\n';
+      'kernel 6.1.176\nos "rhel fedora"\nos rocky\narch x64\nsystemd\nlibstdc++.so.6\nmissing gzip\nglibc 2.36\n';
     expect(systemFact.parse(printed)).toEqual({
       architecture: 'x64',
       machine: null,
@@ -27,6 +27,7 @@ describe('fact parsers', () => {
       systemd: true,
       glibc: '2.36',
       libstdcxx: true,
+      libatomic: false,
       missingPrograms: ['gzip'],
     });
     expect(systemFact.parse('arch riscv\n')).toMatchObject({ architecture: null, systemd: false, glibc: null });

@@ -40,6 +40,7 @@ export function freshFacts(change: Partial<HostFacts> = {}): HostFacts {
       systemd: true,
       glibc: '2.36',
       libstdcxx: true,
+      libatomic: true,
       missingPrograms: [],
       scriptUser: true,
     },

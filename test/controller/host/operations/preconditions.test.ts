@@ -109,7 +109,6 @@ services:
     ],
     ['this host is riscv64', system({ architecture: null, machine: 'riscv64' })],
     ['glibc 2.28 or later, but this host has 2.27', system({ glibc: '2.27' })],
-    ['libstdc++', system({ libstdcxx: false })],
     [
       'kernel module ip_vs_wrr is missing; install it: apt-get install --reinstall linux-image-6.1.0.',
       { ...ready, modules: { ip_vs: 'loaded', ip_vs_wrr: 'absent' } },

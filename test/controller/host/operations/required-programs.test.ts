@@ -41,3 +41,15 @@ it.each(['dr', 'fwmark', 'source-nat'])('asks for a program that the agent can u
 it('asks for no firewall program on a director without services', () => {
   expect(check('vrrp-only', 'lb1', ['rhel'], ['nft', 'iptables-legacy-restore'])).toBe('');
 });
+
+it.each([
+  [{ libatomic: false }, null, 'debian', 'apt-get install libatomic1'],
+  [{ libatomic: false }, { version: '0.27.0' }, 'rhel', 'dnf install libatomic'],
+  [{ libatomic: false, libstdcxx: false }, null, 'suse', 'zypper install libstdc++6 libatomic1'],
+])('asks for the libraries of Node.js before an upload: %j, agent %j', (libraries, state, id, fix) => {
+  const [desired] = buildDesiredHosts(loadExampleTopology('dr'));
+  const system = { ...freshFacts().system, distribution: [id], ...libraries };
+  const check = (releases) => checkPrograms(desired, freshFacts({ system, agent: { releases, state } }), 'abc');
+  expect(messagesOf(check(['old'])).join()).toContain(fix);
+  expect(check(['abc'])).toEqual([]);
+});

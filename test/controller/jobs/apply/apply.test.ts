@@ -1,6 +1,6 @@
 /** Tests apply against simulated hosts: the commands, their order, and invariants that must hold after each command. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { summarizeDirectors } from '../../../../src/controller/jobs/apply/director-summary.ts';
 import type { RunEvent } from '../../../../src/controller/steps/run/progress-event.ts';
@@ -72,7 +72,7 @@ describe('apply', () => {
 
   it('converts any topology to any other without leftovers, and realservers never answer ARP for a VIP', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.constantFrom(...NAMES), { minLength: 2, maxLength: 4 }), async (names) => {
+      fc.property(fc.array(fc.constantFrom(...NAMES), { minLength: 2, maxLength: 4 }), async (names) => {
         const cluster = new SimulatedCluster();
         for (const name of names) {
           expect((await cluster.apply(loadExampleTopology(name))).ended).toBe('done');

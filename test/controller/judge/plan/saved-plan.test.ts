@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import type { HostPlan } from '../../../../src/controller/judge/plan/plan.ts';
 import {
@@ -87,13 +87,13 @@ describe('a saved plan', () => {
     ]);
   });
 
-  it('parses to a plan or a one-line problem after any corruption', () => {
+  it('parses to a plan or a one-line problem after any corruption', async () => {
     const edit = fc.record({
       at: fc.nat(TEXT.length),
       remove: fc.nat(40),
       insert: fc.constantFrom('', '"', '{', '}', 'null', '[]', '-1', '\u0000', '"__proto__": {},', '1e999', ','),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), (edits) => {
         let text = TEXT;
         for (const { at, remove, insert } of edits) text = text.slice(0, at) + insert + text.slice(at + remove);

@@ -1,6 +1,6 @@
 /** Gives generated cluster states to every command that judges health. No two of them may contradict each other. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { buildStatusDocument, formatStatus } from '../../../../src/controller/commands/status/render.ts';
 import { findProblems } from '../../../../src/controller/commands/top/cluster-verifier.ts';
@@ -123,7 +123,7 @@ function expectSameDirectorHealth({ status, doctor, waitHealthy, maintain }, nam
 
 it('no two commands contradict each other, and the JSON of status has every alarm of its text', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom('plain', 'withPeer'),
       director('MASTER'),
       director('BACKUP'),

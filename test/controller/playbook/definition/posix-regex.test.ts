@@ -3,7 +3,7 @@
  * on these patterns.
  */
 import { spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import {
   toGrepArguments,
@@ -88,9 +88,9 @@ describe('regular expressions', () => {
     },
   );
 
-  it('match the same lines in grep as in JavaScript', () => {
+  it('match the same lines in grep as in JavaScript', async () => {
     const numRuns = inject('soak') ? 1000 : 25;
-    fc.assert(
+    await fc.assert(
       fc.property(pattern, (text) => {
         const own = new RegExp(text.replaceAll('(?P<', '(?<'));
         expect(grepLines(text)).toEqual(expected(own));

@@ -1,5 +1,5 @@
 /** The parser must report every error in a playbook, with its position, before any task runs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
 import { parsePlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
 import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
@@ -126,10 +126,10 @@ describe('mutated playbooks', () => {
   };
   const numRuns = inject('soak') ? 10_000 : 500;
 
-  it('are either parsed or rejected with a position, and never crash the parser', () => {
+  it('are either parsed or rejected with a position, and never crash the parser', async () => {
     expectLocatedProblems(VALID_PLAYBOOKS[0] ?? '');
     expect(problems({ 'play.yml': VALID_PLAYBOOKS[0] ?? '' })).toEqual([]);
-    fc.assert(fc.property(withByteEdits(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
-    fc.assert(fc.property(withLineChanges(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
+    await fc.assert(fc.property(withByteEdits(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
+    await fc.assert(fc.property(withLineChanges(VALID_PLAYBOOKS), expectLocatedProblems), { numRuns });
   }, 300_000);
 });

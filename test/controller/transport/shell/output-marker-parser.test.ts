@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Frame, FrameReader } from '../../../../src/controller/transport/shell/output-marker-parser.ts';
 
@@ -71,11 +71,11 @@ describe('frames', () => {
     expect(read([...toBytes(text)].map((byte) => Uint8Array.of(byte)))).toEqual([text]);
   });
 
-  it('are found within arbitrary output and with any chunking', () => {
+  it('are found within arbitrary output and with any chunking', async () => {
     const noise = fc.array(fc.constantFrom(RS, NONCE, `${RS}${NONCE}`, ' E 0 0 -', '\n', 'x', '\xff'), {
       maxLength: 12,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(noise, noise, fc.array(fc.nat(200), { maxLength: 8 }), (before, inside, cuts) => {
         const wrap = (parts: readonly string[]): string => `${parts.join('')}x`;
         const text = `${wrap(before)}${RS}${NONCE} B 0 - -\n${wrap(inside)}${RS}${NONCE} E 0 0 -\n`;

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { quote, quoteProgram, UnquotableError } from '../../../../src/controller/transport/shell/quote.ts';
 
@@ -29,8 +29,10 @@ describe('quote', () => {
     expect(() => quote('a\0b')).toThrow(UnquotableError);
   });
 
-  it.each(['dash', 'bash'])('round-trips arbitrary text through %s', { tags: ['dash'] }, (shell) => {
-    const texts = fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), 300).map((text) => text.replaceAll('\0', ''));
+  it.each(['dash', 'bash'])('round-trips arbitrary text through %s', { tags: ['dash'] }, async (shell) => {
+    const texts = (await fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), 300)).map((text) =>
+      text.replaceAll('\0', ''),
+    );
     const script = texts.map((text) => `printf '%s\\0' ${quote(text)}`).join('\n');
     const out = execFileSync(shell, { input: script, encoding: 'utf8' });
     // Lone surrogates become U+FFFD when they are encoded as UTF-8.

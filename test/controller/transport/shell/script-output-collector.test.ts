@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Transcript } from '../../../../src/controller/transport/shell/script-output-collector.ts';
 
@@ -44,7 +44,7 @@ describe('transcript', () => {
     expect(transcript.interrupted().step).toBe('one');
   });
 
-  it('never throws and keeps results in order for any sequence of valid frames', () => {
+  it('never throws and keeps results in order for any sequence of valid frames', async () => {
     const text = fc.constantFrom(
       'B 0 - -',
       'B 1 - -',
@@ -55,7 +55,7 @@ describe('transcript', () => {
       'B 999999999 - -',
     );
     const chunk = fc.record({ stream: fc.constantFrom('stdout' as const, 'stderr' as const), text });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk, { maxLength: 40 }), (chunks) => {
         const transcript = new Transcript(STEPS, NONCE);
         for (const { stream, text } of chunks) transcript.push(stream, frame(text));

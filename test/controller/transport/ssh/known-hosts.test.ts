@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   checkHostKey,
@@ -81,7 +81,7 @@ describe('known_hosts', () => {
     expect(formatKnownHostsName('2001:db8::1', 2222)).toBe('[2001:db8::1]:2222');
   });
 
-  it('never throws or trusts a key by accident, for any file content', () => {
+  it('never throws or trusts a key by accident, for any file content', async () => {
     const field = fc.constantFrom(
       '@revoked',
       '@cert-authority',
@@ -98,7 +98,7 @@ describe('known_hosts', () => {
       '\n',
       ',',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(field, fc.string()), { maxLength: 30 }), (parts) => {
         expect(getKeyStatus(parts.join(''), 'lb1')).not.toBe('known');
       }),

@@ -6,7 +6,6 @@ import type { Connection, ResolvedHost } from '../../../../src/controller/transp
 import { ConnectionFailure } from '../../../../src/controller/transport/ssh/connection-failure.ts';
 import type { ConnectionPhase } from '../../../../src/controller/transport/ssh/failure-details.ts';
 
-/** Uses ECDSA because ssh2 strips a leading zero from 1 in 256 generated ed25519 keys and then cannot read them. */
 const HOST_KEY = ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 });
 
 interface Behaviour {

@@ -1,5 +1,5 @@
 /** Tests truncating and wrapping by terminal cells. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { getTextWidth, truncate, wrapText } from '../../../../src/controller/tui/layout/text-width.ts';
 
@@ -12,9 +12,9 @@ it.each([
   expect(wrapText(text, width)).toEqual(lines);
 });
 
-it('loses no character and never exceeds the width', () => {
+it('loses no character and never exceeds the width', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', ' ', '名', 'é', '👩‍👧'), maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.integer({ min: 2, max: 20 }), (input, width) => {
       const lines = wrapText(input, width);
       expect(lines.join('').replaceAll(' ', '')).toBe(input.replaceAll(' ', ''));

@@ -1,5 +1,5 @@
 /** Tests the first screen: its panels, and its layout at every size. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   createLiveCluster,
@@ -97,7 +97,7 @@ describe('the layout', () => {
     expect(renderText(pressKeys(healthy, 'o', 'o'))).toContain('╭');
   });
 
-  it('fills every cell and no more, and passes no control character on, for any size and text', () => {
+  it('fills every cell and no more, and passes no control character on, for any size and text', async () => {
     const text = fc.string({
       unit: fc.constantFrom('a', ' ', '名', '👩‍👧', '\x1b[2J', '\n', '\x9b', '\u202e'),
       minLength: 1,
@@ -112,7 +112,7 @@ describe('the layout', () => {
       text,
       color: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(input, ({ columns, rows, text, color, ...size }) => {
         const plain = createAgentState('lb1', size, 1);
         const state = {

@@ -1,5 +1,5 @@
 /** Compares the election simulation with a brute-force search that uses the VRRP process's own priority rule. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Candidate,
@@ -68,8 +68,8 @@ const scenario = fc
   }));
 
 describe('the election simulation', () => {
-  it('finds a failover combination for a tracker exactly when brute force finds one', () => {
-    fc.assert(
+  it('finds a failover combination for a tracker exactly when brute force finds one', async () => {
+    await fc.assert(
       fc.property(scenario, ({ trackers, master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
         fc.pre(!isTiedByClamping(election, trackers));
@@ -86,8 +86,8 @@ describe('the election simulation', () => {
     );
   });
 
-  it('keeps the configured order while all trackers are up, unless clamping causes a tie', () => {
-    fc.assert(
+  it('keeps the configured order while all trackers are up, unless clamping causes a tie', async () => {
+    await fc.assert(
       fc.property(scenario, ({ trackers, master, rivals: challengers }) => {
         const election = simulateElection(master, challengers, sumPositiveWeights(trackers))!;
         const none = new Set<Tracker>();

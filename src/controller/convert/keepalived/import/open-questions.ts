@@ -29,7 +29,7 @@ export function markOpenQuestions(draft: Draft, notes: ImportNotes): ImportedTop
     const items = findItemsOnPath(draft, problem.path);
     const comment = askAbout(problem, items, notes);
     const target = items.findLast((item) => 'key' in item);
-    if (comment !== null) comments.set(target, (comments.get(target) ?? new Set<string>()).add(comment));
+    if (comment !== null) comments.getOrInsert(target, new Set()).add(comment);
   }
   const commented = replaceEntries(draft, (found) => appendComments(found, [...(comments.get(found) ?? [])]));
   const text = HEADER + formatYaml(askOnce(commented));

@@ -151,7 +151,7 @@ class Preprocessor {
   /** Expands `@HOST STATEMENT`, or the negation `@^HOST STATEMENT`. */
   #expandCondition(line: string, place: Place): void {
     const [, negation, host = '', rest = ''] = /^@(\^?)(\S*)\s*(.*)$/s.exec(line) ?? [];
-    if (!this.#conditions.has(host)) this.#conditions.set(host, place.at);
+    this.#conditions.getOrInsert(host, place.at);
     if ((host === this.#environment.hostName) === (negation === '')) this.#expand(rest, place);
   }
 

@@ -128,7 +128,7 @@ export function buildSyncGroupsSection(
         return router?.name ?? [];
       });
       const key = [...members].sort().join();
-      found.set(key, [...(found.get(key) ?? []), { ...group, members, director }]);
+      found.getOrInsert(key, []).push({ ...group, members, director });
     }
   }
   const taken = new Set<string>();
