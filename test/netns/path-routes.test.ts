@@ -12,6 +12,7 @@ import { buildDesiredHosts } from '../../src/controller/host/desired/compute-des
 import { answerRoutesFact } from '../../src/controller/host/facts/route-lookup.ts';
 import { buildHostQuery } from '../../src/controller/host/operations/required-host-facts.ts';
 import { listPathWarnings } from '../../src/controller/judge/plan/path-warnings.ts';
+import { toFinding } from '../../src/controller/judge/verify/path-finding.ts';
 import { createHostReader } from '../../src/controller/judge/verify/path-host-reader.ts';
 import { judgePaths } from '../../src/controller/judge/verify/path-rules.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
@@ -76,7 +77,9 @@ async function verify({
     { director, config: topology, state, services: topology.services, areNamed, hosts: reader },
     probes,
   );
-  return problems.map(({ severity, code, message }) => `${severity} ${code}: ${message}`);
+  return problems
+    .map((problem) => toFinding(director, problem))
+    .map(({ severity, code, message }) => `${severity} ${code}: ${message}`);
 }
 
 const probe = (realserver, outcome, rip = `10.77.1.2${realserver.at(-1)}`) => ({

@@ -8,6 +8,7 @@ import { renderRealserverScript } from '../../src/controller/host/desired/realse
 import { renderReplyMarkQuery } from '../../src/controller/host/desired/reply-marks.ts';
 import { replyMarksFact } from '../../src/controller/host/facts/reply-marks.ts';
 import { addReplyMarks } from '../../src/controller/host/operations/reply-marks.ts';
+import { toFinding } from '../../src/controller/judge/verify/path-finding.ts';
 import { createHostReader } from '../../src/controller/judge/verify/path-host-reader.ts';
 import { judgeRealserverRoutes } from '../../src/controller/judge/verify/path-realserver-routes.ts';
 import { storedConfig } from '../agent/stored-config-fixture.ts';
@@ -69,9 +70,9 @@ for prefix in 'ip netns exec app' ''; do until $prefix ss -Hltn sport 8080 | gre
       host.sh(
         `ip netns exec ${namespace} timeout 3 ${process.execPath} -e "net.connect({ host: '${rip}', port: 80, localAddress: '${from}' }).pipe(process.stdout)" || :`,
       ),
-    verify: () => {
+    verify: async () => {
       const hosts = createHostReader(new Map([['web1', connection]]));
-      return judgeRealserverRoutes({
+      const problems = await judgeRealserverRoutes({
         director: 'lb1',
         config,
         services: config.services,
@@ -79,6 +80,7 @@ for prefix in 'ip netns exec app' ''; do until $prefix ss -Hltn sport 8080 | gre
         areNamed: false,
         hosts,
       });
+      return problems.map((problem) => toFinding('lb1', problem));
     },
     plan: async () => {
       const replyMarks = replyMarksFact.parse(await host.sh(renderReplyMarkQuery(rip.includes(':') ? 6 : 4), '-c'));
