@@ -7,7 +7,11 @@ import { ALL_RULES, firewallFact } from '../../src/controller/host/facts/firewal
 import { parseFirewallRecords } from '../../src/controller/host/facts/parse-applied-settings.ts';
 import { addOtherShares } from '../../src/controller/host/operations/cluster-shares.ts';
 import { listAcceptRules } from '../../src/controller/host/operations/firewall/accept-rules.ts';
-import { listFirewallProblems, listFirewallWarnings } from '../../src/controller/host/operations/firewall/messages.ts';
+import {
+  listFirewallProblems,
+  listFirewallWarnings,
+  listZoneProblems,
+} from '../../src/controller/host/operations/firewall/messages.ts';
 import { planHostChanges } from '../../src/controller/host/operations/host-changes.ts';
 import { checkPrograms } from '../../src/controller/host/operations/required-programs.ts';
 import { PRELUDE } from '../../src/controller/transport/shell/prelude.ts';
@@ -113,28 +117,40 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
     expect(await findDroppedTraffic(director)).toEqual([]);
   });
 
-  it.runIf(inject('soak'))('firewalld 2 with the iptables backend is recognised, and opened by manage', async () => {
-    const director = await startFirewalledDirector({ hasFirewalld2: true });
-    onTestFinished(director.stop);
-    await director.sh(
-      `sed -i s/^FirewallBackend=.*/FirewallBackend=iptables/ /etc/firewalld/firewalld.conf\n${START_FIREWALLD}`,
-    );
-    expect(await director.sh('firewall-cmd --version; iptables -S')).toSatisfy(
-      (text) => /^2\./.test(text) && !text.includes('INPUT_ZONES'),
-    );
-    await expectTrueVerdicts(director);
-    const facts = await director.readFacts();
-    expect(new Set(listAcceptRules(LB1, facts).map(({ program }) => program))).toEqual(new Set(['firewall-cmd']));
-    const commands = planHostChanges(LB1, facts, CONTEXT).steps.flatMap((step) =>
-      step.name.includes('firewalld') ? step.commands : [],
-    );
-    await director.sh(
-      `${PRELUDE}\nrun() {\n${commands.map(renderForShell).join('')}}\nrun; firewall-cmd --reload`,
-      '-c',
-      200_000,
-    );
-    expect(await findDroppedTraffic(director)).toEqual([]);
-  });
+  it.runIf(inject('soak')).each(['iptables', 'nftables'])(
+    'firewalld 2 with the %s backend is recognised, and opened by manage',
+    async (backend) => {
+      const director = await startFirewalledDirector({ hasFirewalld2: true });
+      onTestFinished(director.stop);
+      await director.sh(
+        `sed -i s/^FirewallBackend=.*/FirewallBackend=${backend}/ /etc/firewalld/firewalld.conf\n${START_FIREWALLD}`,
+      );
+      expect(await director.sh('firewall-cmd --version; iptables -S')).toSatisfy(
+        (text) => /^2\./.test(text) && !text.includes('INPUT_ZONES'),
+      );
+      await expectTrueVerdicts(director);
+      const [unzoned, ...others] = listZoneProblems(LB1, await director.readFacts());
+      expect([unzoned.code, others]).toEqual(['host.firewall_blocks', []]);
+      // Without forwarding inside the zone, only lvsctl's policy can pass the replies.
+      await director.sh(
+        [...unzoned.hints.slice(1), 'firewall-cmd --remove-forward; firewall-cmd --permanent --remove-forward'].join(
+          '\n',
+        ),
+      );
+      const facts = await director.readFacts();
+      expect(listZoneProblems(LB1, facts)).toEqual([]);
+      expect(new Set(listAcceptRules(LB1, facts).map(({ program }) => program))).toEqual(new Set(['firewall-cmd']));
+      const commands = planHostChanges(LB1, facts, CONTEXT).steps.flatMap((step) =>
+        step.name.includes('firewalld') ? step.commands : [],
+      );
+      await director.sh(
+        `${PRELUDE}\nrun() {\n${commands.map(renderForShell).join('')}}\nrun; firewall-cmd --reload`,
+        '-c',
+        200_000,
+      );
+      expect(await findDroppedTraffic(director)).toEqual([]);
+    },
+  );
 
   it('manage warns of a port that is open to some clients only, and does not open it to all', async () => {
     const director = await startDirector();

@@ -43,13 +43,7 @@ export type Condition = { readonly isNegated?: boolean } & (
  * `dnat` and `snat`. `extension` is an IPv6 extension header or a fragment.
  */
 export type NameField =
-  | 'family'
-  | 'protocol'
-  | 'state'
-  | 'inInterface'
-  | 'outInterface'
-  | 'destinationType'
-  | 'extension';
+  'family' | 'protocol' | 'state' | 'inInterface' | 'outInterface' | 'destinationType' | 'extension';
 
 /** `quotedPort` is the source port of the packet that an ICMP error is about. */
 export type RangeField = 'sourcePort' | 'destinationPort' | 'icmpType' | 'icmpCode' | 'quotedPort' | 'hopLimit';
@@ -98,7 +92,9 @@ export function requireAll<Value>(values: readonly (Value | undefined)[]): Value
 /** With the iptables backend, firewalld 1 dispatches in INPUT_ZONES, and firewalld 2 in INPUT_POLICIES. */
 export function isFirewalld({ table, chains }: PacketFilter): boolean {
   const has = (chain: string): boolean => Object.hasOwn(chains, chain);
-  return table === 'inet firewalld' || (has('INPUT_direct') && (has('INPUT_ZONES') || has('INPUT_POLICIES')));
+  return (
+    table === 'inet firewalld' || (has('INPUT_direct') && ['INPUT_ZONES', 'INPUT_POLICIES', 'INPUT_dispatch'].some(has))
+  );
 }
 
 export function formatFilter(filter: PacketFilter): string {

@@ -11,7 +11,7 @@ import { findBgpProblems } from './bgp-preconditions.ts';
 import { findCommandProblems } from './command-preconditions.ts';
 import { findExecutionProblems } from './execution-preconditions.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
-import { listFirewallProblems } from './firewall/messages.ts';
+import { listFirewallProblems, listZoneProblems } from './firewall/messages.ts';
 import { findIpv6Problems } from './ipv6-preconditions.ts';
 import { KEEPALIVED_UNIT } from './keepalived-service.ts';
 import { suggestModuleFix } from './kernel-module-packages.ts';
@@ -47,6 +47,7 @@ export function checkPreconditions(
     ...findIpv6Problems(desired, facts),
     ...desired.onLink.flatMap((address) => checkOnLink(address, facts)),
     ...(firewall === 'check' ? listFirewallProblems(desired, facts) : []),
+    ...(firewall === 'manage' ? listZoneProblems(desired, facts) : []),
   ];
 }
 

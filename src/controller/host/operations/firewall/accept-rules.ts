@@ -1,7 +1,4 @@
-/**
- * Computes the rules that lvsctl must add to a host's firewall. The result is the complete set, including the rules that
- * lvsctl added earlier and still needs.
- */
+/** Computes all rules that lvsctl needs in a host's firewall, including those that it added earlier. */
 
 import { type FirewallAcceptRule, withoutChains } from '../../../../model/firewall/accept-chains.ts';
 import { type Assessment, assessFilter, needsRule } from '../../../../model/firewall/assess-traffic.ts';

@@ -15,7 +15,7 @@ import { findModuleAlternative } from '../kernel-module-packages.ts';
 import { removeDuplicates } from './accept-rules.ts';
 import { findMissingSupport } from './direct-rule-support.ts';
 import { listAdditions, needsReload } from './firewalld-commands.ts';
-import { hasFirewalldPolicy, listFirewalldRules } from './firewalld-rules.ts';
+import { hasFirewalldPolicy, listFirewalldRules, listUnzonedInterfaces } from './firewalld-rules.ts';
 
 export interface Advice {
   /** Ends with a colon if there are commands. */
@@ -69,6 +69,15 @@ function adviseUfw(program: string, chain: string, rules: readonly string[]): Ad
   };
 }
 
+/** Binds interfaces to the default zone, which already gets their traffic. */
+export function listZoneCommands(filter: PacketFilter, assessments: readonly Assessment[]): string[] {
+  const names = new Set(assessments.flatMap(({ traffic }) => listUnzonedInterfaces(filter, traffic)));
+  return [...names].map((name) => {
+    const option = quote(`--change-interface=${name}`);
+    return `firewall-cmd ${option} && firewall-cmd --permanent ${option}`;
+  });
+}
+
 function adviseFirewalld(filter: PacketFilter, assessments: readonly Assessment[], facts: HostFacts): Advice {
   const wanted = removeDuplicates(
     assessments.flatMap(({ traffic }): FirewallAcceptRule[] => {
@@ -94,6 +103,7 @@ function adviseFirewalld(filter: PacketFilter, assessments: readonly Assessment[
     text: `${['Otherwise, run these commands as root', ...notes].join('. ')}:`,
     commands: [
       ...listInstallCommands(programs, modules, facts.system),
+      ...listZoneCommands(filter, assessments),
       ...listAdditions(rules, hasPolicy).map((commands) => commands.map(renderForDisplay).join(' && ')),
     ],
   };

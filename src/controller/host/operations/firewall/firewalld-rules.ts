@@ -19,7 +19,7 @@ import type { InboundTraffic } from '../../../../model/firewall/inbound-traffic.
 import { isFirewalld, type PacketFilter } from '../../../../model/firewall/packet-filter.ts';
 import { listPackets, type Packet } from '../../../../model/firewall/packet-match.ts';
 import { formatNotrackRule, formatRichRule } from '../../../../model/firewall/rule-text.ts';
-import { tracePacket } from '../../../../model/firewall/trace-packet.ts';
+import { matchRule, tracePacket } from '../../../../model/firewall/trace-packet.ts';
 import { FIREWALLD_PROGRAM } from '../../desired/firewall-script.ts';
 
 export const FIREWALLD_POLICY = 'lvsctl';
@@ -49,6 +49,20 @@ export function listFirewalldRules(filter: PacketFilter, traffic: InboundTraffic
     ...places.map((rule) => ({ rule, isNeeded })),
     ...(mustBeUntracked ? [{ rule: notrack, isNeeded: arriving.some(isInvalid) }] : []),
   ];
+}
+
+/**
+ * firewalld 2.0 to 2.4 applies no policy between interfaces that are in no zone (fw_policy.py, _ingress_egress_zone).
+ * Returns the interfaces of forwarded traffic to which that applies.
+ */
+export function listUnzonedInterfaces(filter: PacketFilter, traffic: InboundTraffic): readonly string[] {
+  const dispatch = filter.chains['filter_FORWARD_POLICIES'] ?? filter.chains['FORWARD_POLICIES'];
+  if (!isFirewalld(filter) || dispatch === undefined) return [];
+  const packets = listPackets(traffic, undefined);
+  const isZoned = dispatch.some(
+    (rule) => rule.conditions.length > 0 && packets.some((packet) => matchRule(rule, packet) !== false),
+  );
+  return isZoned ? [] : (traffic.forwarded?.interfaces ?? []);
 }
 
 function isInvalid({ names }: Packet): boolean {

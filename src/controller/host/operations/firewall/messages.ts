@@ -11,7 +11,7 @@ import type { DesiredHost } from '../../desired/desired-host.ts';
 import type { HostFacts } from '../../facts/host-facts.ts';
 import { addOtherShares, listOtherShares } from '../cluster-shares.ts';
 import { assessWithoutManagedRules, canOpen, listAcceptRules, listRules } from './accept-rules.ts';
-import { type Advice, adviseAllowing, findUfwChain } from './advice.ts';
+import { type Advice, adviseAllowing, findUfwChain, listZoneCommands } from './advice.ts';
 import { canLoad } from './direct-rule-support.ts';
 import { listFirewalldRules } from './firewalld-rules.ts';
 import { isCovered } from './rule-coverage.ts';
@@ -30,6 +30,17 @@ export function listFirewallProblems(desired: DesiredHost, facts: HostFacts): Fi
     return [withAdvice(code, cause, fix, adviseAllowing(filter, blocked, facts))];
   });
   return [...problems, ...listManagedFirewalldProblems(desired, facts)];
+}
+
+/** `firewall: manage` does not bind interfaces, because a zone may then forward all traffic between them. */
+export function listZoneProblems({ inbound }: DesiredHost, facts: HostFacts): Finding[] {
+  return facts.firewall.filters.filter(isFirewalld).flatMap((filter) => {
+    const commands = listZoneCommands(filter, listBlocked(filter, inbound, facts));
+    const cause = 'firewalld blocks NAT replies, and ignores policies between interfaces that are in no zone';
+    const fix =
+      'Bind the interfaces to a zone. These commands use the default zone, which may then forward between them:';
+    return commands.length === 0 ? [] : [hostFinding('host.firewall_blocks', cause, [fix, ...commands])];
+  });
 }
 
 const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';

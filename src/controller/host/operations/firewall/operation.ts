@@ -1,7 +1,4 @@
-/**
- * Implements `firewall: manage`: adds rules for cluster traffic that the host's firewall would drop, and removes
- * obsolete ones.
- */
+/** Implements `firewall: manage`: adds the needed rules, and removes obsolete ones. */
 
 import {
   buildCloseArguments,
