@@ -1,6 +1,6 @@
 /** Builds a release from this repository's history, so that tests can upgrade from the real thing. */
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { RELEASED_COMMITS } from './released.ts';
@@ -8,10 +8,7 @@ import { RELEASED_COMMITS } from './released.ts';
 const ROOT = resolve(import.meta.dirname, '../..');
 const BUILD_TIMEOUT_MS = 300_000;
 
-/**
- * Returns the path of the release's `lvsctl`. The build is kept in .cache. It uses today's node_modules, so package.json
- * still lists `ssh-config`, which only release 0.1.0 imports.
- */
+/** Returns the path of the release's `lvsctl`, built with its own Node.js and libraries. The build is kept in .cache. */
 export async function buildReleasedLvsctl(release: keyof typeof RELEASED_COMMITS = '0.1.0') {
   const commit = RELEASED_COMMITS[release];
   const folder = join(ROOT, '.cache', `release-${commit}`);
@@ -20,8 +17,9 @@ export async function buildReleasedLvsctl(release: keyof typeof RELEASED_COMMITS
     const temporary = await mkdtemp(`${folder}-`);
     try {
       await extractRelease(commit, temporary);
-      await symlink(join(ROOT, 'node_modules'), join(temporary, 'node_modules'));
-      await execa(process.execPath, ['bin/build.ts'], { cwd: temporary, timeout: BUILD_TIMEOUT_MS });
+      const options = { cwd: temporary, timeout: BUILD_TIMEOUT_MS };
+      await execa('npm', ['ci', '--prefix', temporary, '--include=dev', '--ignore-scripts', '--no-audit'], options);
+      await execa(join(temporary, `node_modules/node-linux-${process.arch}/bin/node`), ['bin/build.ts'], options);
       await rename(temporary, folder);
     } finally {
       await rm(temporary, { recursive: true, force: true });
@@ -32,7 +30,7 @@ export async function buildReleasedLvsctl(release: keyof typeof RELEASED_COMMITS
 
 async function extractRelease(commit: string, folder: string) {
   const archive = join(folder, 'source.tar');
-  const paths = ['bin', 'src', 'vm-lab', 'package.json', 'tsconfig.json'];
+  const paths = ['bin', 'src', 'vm-lab', 'package.json', 'package-lock.json', 'tsconfig.json'];
   const { failed, stderr } = await execa('git', ['archive', '-o', archive, commit, ...paths], {
     cwd: ROOT,
     reject: false,
