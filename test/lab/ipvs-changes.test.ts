@@ -69,7 +69,11 @@ it('plan names a file that turns off ip_forward, and status raises an alarm when
   } finally {
     await sh(lab(), 'lb1', "sed -i '$d' /etc/sysctl.conf; sysctl -qw net.ipv4.ip_forward=1");
   }
-  expect(await readOutput('status')).not.toContain('ip_forward');
+  const handOver = 'automatic failover: ip_forward is 0';
+  await waitForStatus(handOver);
+  await expect
+    .poll(async () => (await readOutput('status')).replaceAll(handOver, ''), { timeout: 15_000 })
+    .not.toContain('ip_forward');
 });
 
 it('status raises alarms while another program changes the table and its sysctls', async () => {
