@@ -128,6 +128,7 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
       'health-and-drains',
       'block-and-weight',
       'suspects',
+      'restarts',
     ],
   },
   {

@@ -9,6 +9,7 @@ import { readProcessUsage } from './api/cpu-and-memory-usage.ts';
 import { MetricsExporter } from './api/metrics-exporter.ts';
 import { startControlServer } from './api/server.ts';
 import { BIRD_SOCKET, BirdClient } from './bgp/bird-client.ts';
+import { createDrainQuestioner } from './checks/probes/drain-question.ts';
 import { createProbeFactory } from './checks/probes/probe-factory.ts';
 import { systemClock } from './kernel/clock.ts';
 import { CONNECTION_TABLE } from './kernel/connection-table.ts';
@@ -75,6 +76,7 @@ export async function runAgent(
     reportConnections: () => reportConnections(CONNECTION_TABLE, clock.wall()),
     readProcessUsage,
     createProbe: createProbeFactory({ sockets: peerSockets, streams, runScript: runProgram }),
+    askRealserver: createDrainQuestioner(streams),
     runScript: createScriptRunner(findHelperPath()),
     runProgram,
     configPath: paths.config,

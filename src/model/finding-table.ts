@@ -201,6 +201,7 @@ export const FINDINGS = {
   'agent.quorum_lost': [NOTICE, 'host', 'A service has lost its quorum.'],
   'agent.fallback': [NOTICE, 'host', 'A service uses standbys or fail-open, or its sorry server is down.'],
   'agent.few_realservers': [NOTICE, 'host', 'Less than half of the realservers are healthy.'],
+  'agent.self_drain_unreachable': [NOTICE, 'host', 'A director cannot ask a realserver whether it drains itself.'],
   'agent.flapping': [NOTICE, 'host', 'A check changes between up and down.'],
   'agent.certificate_expires': [NOTICE, 'host', 'The certificate of a realserver expires soon.'],
 } as const satisfies Record<string, readonly [Grades, step: (typeof STEPS)[number], meaning: string]>;

@@ -60,7 +60,7 @@ export const BENCHMARKS = {
   },
   realserver: {
     load: async () => (await import('./realserver/realserver.ts')).benchRealserver,
-    smallest: '--phases 1 --programs 1 --patience 4',
+    smallest: '--phases 1 --programs 1 --patience 4 --rounds 3',
   },
   resync: {
     load: async () => (await import('./resync/resync.ts')).benchResync,

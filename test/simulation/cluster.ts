@@ -154,7 +154,17 @@ export class Cluster {
     if (!isReachable || !this.passes(director, member))
       return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
     if (check.role) director.kernel?.roleHolders.add(machine);
+    if (check.drainingStatus && this.machines.get(machine)?.selfDrain.answersStatus)
+      return { ok: true, latencyMs: 1, isDraining: true };
     return { ok: true, latencyMs: 1, ...(check.setsWeight && { weight: REPORTED_WEIGHT }) };
+  }
+
+  async askRealserver(director, address, question, sleep) {
+    const machine = this.machines.get(toMachine(address));
+    if (machine?.isUp && this.network.connects(director.name, 'realservers', 'eth2'))
+      return machine.selfDrain.reply(director.name, question);
+    await sleep(3_000);
+    return { problem: 'no answer' };
   }
 
   /** Whether all checks of a service's member would pass now. */
@@ -207,7 +217,8 @@ export class Cluster {
   }
 
   works({ name, host }, realserver) {
-    if (host.isBroken || this.machines.get(realserver)?.isServing === false) return false;
+    const machine = this.machines.get(realserver);
+    if (host.isBroken || machine?.isServing === false || machine?.selfDrain.isAway) return false;
     for (const refuses of this.outages) if (refuses(name, realserver)) return false;
     return realserver !== undefined && this.network.connects(name, 'realservers', 'eth2');
   }

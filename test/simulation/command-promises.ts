@@ -1,4 +1,4 @@
-/** Checks promises 12 to 15 of docs/failures.md, which the commands make. It judges from the clients and the hosts. */
+/** Checks promises 12 to 16 of docs/failures.md, about commands and self-drains. It judges from the clients and the hosts. */
 import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
 import { OWNER } from './orders.ts';
@@ -17,6 +17,8 @@ export class CommandPromises {
   readonly #hasServed: boolean;
   /** When a fault last began or ended. */
   #faultMs: number | undefined;
+  #hasCommand = false;
+  #hasSelfDrain = false;
   #failingMs: number | undefined;
   /** The run that has last sent each request to each director. A hold goes by its owner and instance. */
   readonly #senders = new Map();
@@ -56,6 +58,18 @@ export class CommandPromises {
     for (const lvsctl of this.running) lvsctl.isDisturbed = true;
   }
 
+  /** A command cannot foresee a self-drain, so the two together count as a fault. */
+  noteSelfDrain() {
+    this.#hasSelfDrain = true;
+    if (this.#hasCommand) this.noteFault();
+  }
+
+  /** Call this when an agent treats a realserver as failed. */
+  checkNoFault(text) {
+    const hasTypo = this.#cluster.directors.some(({ setup }) => setup.hasCheckTypo);
+    if (this.#hasSelfDrain && this.#isFaultless && !hasTypo) this.#promises.break(16, `${text}, after its own drain`);
+  }
+
   noteRequest({ name }, path, lvsctl) {
     this.#senders.set(`${name} ${path}`, lvsctl);
   }
@@ -64,6 +78,8 @@ export class CommandPromises {
     const { time } = this.#cluster;
     const { orders, faults } = this.#promises;
     this.running.add(lvsctl);
+    this.#hasCommand = true;
+    if (this.#hasSelfDrain) this.noteFault();
     for (const own of this.running) own.isDisturbed ||= this.running.size > 1 || faults.size > 1;
     if (lvsctl.job.ends) orders.forget(...lvsctl.job.ends);
     // `undrain` also ends the drain of a maintenance, as an operator may need in an emergency.
@@ -84,7 +100,9 @@ export class CommandPromises {
   checkClients() {
     this.#started = this.#listServices((key, hasTargets) => this.#started.has(key) || hasTargets());
     const failure = this.#isFaultless && this.#findFailure();
-    if (failure) this.#promises.break(14, `${failure}, although only commands have run`);
+    if (!failure) return;
+    if (this.#hasSelfDrain) this.#promises.break(16, `${failure}, although realservers have only drained themselves`);
+    else this.#promises.break(14, `${failure}, although only commands have run`);
   }
 
   check() {

@@ -234,6 +234,12 @@ export class Director {
     return this.overrides.some(({ realserver }) => realserver === name);
   }
 
+  /** Returns what the agent knows about a realserver's own drain. */
+  findSelfDrain(service, name) {
+    const { states = [] } = this.#latest?.components.checks.selfDrains ?? {};
+    return states.find((own) => own.service === service && own.realserver === name);
+  }
+
   getHealth(service) {
     return this.#latest?.components.checks.policies.getHealth(service);
   }
@@ -355,6 +361,7 @@ export class Director {
           return result;
         };
       },
+      askRealserver: (...question) => cluster.askRealserver(this, ...question, sleep),
       runProgram: async (program) => {
         const result = cluster.onCommand(this, program);
         await sleep(10);

@@ -151,6 +151,26 @@ export const FAULTS = {
     begin: ({ cluster, realservers }) =>
       include(cluster.outages, (_name, realserver) => realservers.includes(realserver)),
   },
+  selfDrain: {
+    needs: 'hasSelfDrain',
+    weight: 20,
+    fields: { realservers: fc.constantFrom(...GROUPS, ['web1']), reason: fc.constantFrom('shutdown', 'command') },
+    isShared: true,
+    describe: ({ realservers, reason }) =>
+      `${realservers.join(', ')} drain themselves, and are then away for a ${reason === 'command' ? 'deploy' : 'reboot'}`,
+    begin({ cluster, promises, record, realservers, reason, forS }) {
+      const returns = realservers.map(async (name) => {
+        const { selfDrain } = cluster.machines.get(name);
+        const isLate = forS * 1_000 > cluster.stored.config.selfDrain?.returnWithinMs - 20_000;
+        if (!(await selfDrain.leave(reason)) || isLate) promises.commands.noteFault();
+        record(`${name} LEAVES`);
+        await cluster.time.sleep(forS * 1_000);
+        selfDrain.comeBack();
+        record(`${name} RETURNS`);
+      });
+      return () => Promise.all(returns);
+    },
+  },
   refusal: {
     needs: 'hasServices',
     weight: 3,
@@ -252,6 +272,7 @@ export function anyFaults(settings) {
         3,
       ),
     },
+    ...(settings.hasSelfDrain ? [{ weight: 3, arbitrary: anyOf([['selfDrain', FAULTS.selfDrain]], 3) }] : []),
     { weight: 1, arbitrary: anyOf(possible.filter(([, { isHarmless, isShared }]) => isHarmless || isShared)) },
   );
 }

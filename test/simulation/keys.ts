@@ -22,6 +22,7 @@ export const UNMODELLED = [
     /^vrrp\.\*\.(hmac|authentication)$|\.(env|password)$/,
     'Its secret is resolved by the controller, which is not simulated.',
   ],
+  [/(^|\.)retry_refused$/, 'The network has no packets of clients.'],
   [/^alerts$/, 'The site has no mail server and no webhook.'],
   [/checks\.(connect|from)$/, 'A simulated probe always goes from the director to the realserver.'],
   [
@@ -37,6 +38,8 @@ const listDirectors = (tree) => Object.keys(tree.directors);
 /** Replaces the examples that do not fit the site, and adds the short forms of mappings. The first match counts. */
 const VALUES = [
   [/^groups$/, ({ tree }) => [{ all: Object.keys(tree.realservers) }]],
+  [/^self_drain$/, () => [true, false]],
+  [/\.return_within$/, () => ['3m']],
   [/\.vrid$/, () => [61, 62]],
   [/\.advert_interval$/, () => ['500ms', '2s']],
   [/\.prefer$/, ({ tree, shuffle }) => [shuffle(listDirectors(tree))]],

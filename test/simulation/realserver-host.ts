@@ -1,8 +1,10 @@
 /** A machine that can be a realserver, with its application and the sessions of its clients. */
+
 import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
 import { Host } from './host.ts';
 import { SESSION_MS } from './kernel.ts';
+import { SelfDrain } from './self-drain.ts';
 import { CLIENT, MACHINES, REBOOT_MS } from './site.ts';
 
 /** Formats an address as /proc/net/tcp does. */
@@ -28,6 +30,7 @@ export class RealserverHost extends Host {
   release;
   /** When it last got a new client. */
   clientMs = -Infinity;
+  readonly selfDrain = new SelfDrain(this);
 
   /** The directors sync no connections, so a session needs the director that has its entry. */
   get hasSessions() {
@@ -70,11 +73,14 @@ export class RealserverHost extends Host {
     const { time } = this.cluster;
     this.release = release;
     if (release.reboots) {
+      const drainsItself = this.cluster.stored.config.selfDrain !== undefined;
+      if (drainsItself) await this.selfDrain.leave('shutdown');
       for (const session of this.sessions) session.drop();
       this.losePower();
       this.isUp = false;
       await time.sleep(REBOOT_MS);
       this.isUp = true;
+      if (drainsItself) this.selfDrain.comeBack();
     }
     this.#setServing(!['fails to install', 'does not start'].includes(release.flaw));
     if (release.flaw === 'crashes') await time.sleep(release.lifeS * 1_000);

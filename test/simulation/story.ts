@@ -43,6 +43,8 @@ const anyStoryWith = (purpose) =>
 export const anyStory = fc.oneof(
   { weight: 5, arbitrary: anyStoryWith({}) },
   { weight: 4, arbitrary: anyStoryWith({ hasPools: true }) },
+  { weight: 2, arbitrary: anyStoryWith({ hasSelfDrain: true }) },
+  { weight: 1, arbitrary: anyStoryWith({ hasSelfDrain: true, hasPools: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true, hasServices: false }) },
 );
@@ -129,12 +131,13 @@ function schedule(stage, fault) {
     const isAlone = isHarmless || (!stage.hasLocalFault && promises.areDirectorsAlike);
     promises.recordChange(isAlone ? innocent : undefined);
     if (innocent === undefined) stage.hasLocalFault = true;
-    if (!(fault.type in COMMANDS)) promises.commands.noteFault();
+    if (fault.type === 'selfDrain') promises.commands.noteSelfDrain();
+    else if (!(fault.type in COMMANDS)) promises.commands.noteFault();
   };
   cluster.time.after(fault.atS * 1_000, async () => {
     record('BEGINS');
     promises.faults.add(fault);
-    const end = begin(given);
+    const end = begin({ ...given, record });
     await cluster.time.sleep(forS * 1_000);
     record('ENDS');
     await end();

@@ -23,6 +23,8 @@ export const DEFAULT_SETTINGS = {
   hasServices: true,
   /** Whether web3 is a standby of `web`, and `api` follows a role that api1 and web3 can have. */
   hasPools: false,
+  /** Whether the realservers drain themselves. */
+  hasSelfDrain: false,
   /** Whether `web` has an IPv6 VIP and IPv6 realservers. */
   hasIpv6: false,
   /** See `editTopology`. */
@@ -79,6 +81,7 @@ export function buildTopology(settings) {
         check_defaults: { interval: '2s', timeout: '500ms', retries: 1, retry_delay: '500ms', suspect: true },
       }),
       ...(hasServices && { services }),
+      ...(settings.hasSelfDrain && { self_drain: { timeout: '40s' } }),
       ...(hasProxy && { scripts: { proxy: { run: ['/ask-proxy'] }, helper: { run: ['/ask-helper'] } } }),
       ...(kind === 'bgp' ? buildBgp(settings) : buildVrrp(settings, numbers)),
     }),

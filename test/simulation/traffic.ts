@@ -126,7 +126,9 @@ export class Traffic {
     const state = members.get(member.address) ?? { weight: inputs === undefined ? weight : 0, troubleMs: -Infinity };
     members.set(member.address, state);
     const [works, hasRole] = [cluster.works(own, member.machine), cluster.hasRole(member)];
-    const [isGood, isDrained] = [cluster.passes(own, member), own.isDrained(member.name)];
+    const isGood = cluster.passes(own, member);
+    const isDrained =
+      own.isDrained(member.name) || own.findSelfDrain(service.config.name, member.name)?.isNeeded === false;
     if (!works || !hasRole) state.troubleMs = nowMs;
     state.failingMs = isGood ? undefined : (state.failingMs ?? nowMs);
     if (!isGood) state.failedMs = nowMs;
@@ -179,6 +181,8 @@ export class Traffic {
     if (LVS_TYPE !== 'REALSERVER' || LVS_STATE !== 'DOWN') return;
     const record = this.#checkDirector(own).find(({ service }) => service.config.name === LVS_SERVICE);
     const member = record?.service.members.find(({ name }) => name === LVS_REALSERVER);
+    if (member !== undefined)
+      this.#promises.commands.checkNoFault(`${own.name} runs notify.down for ${member.machine}`);
     // A `file` check has no address, and a mistyped ping has a wrong one.
     if (member !== undefined && ![member.address, '', NOBODY].some((address) => own.kernel.failed.has(address)))
       this.#promises.break(9, `${own.name} runs notify.down for ${member.machine}, which has passed every check`);
@@ -190,6 +194,8 @@ export class Traffic {
     if (!state || key.startsWith('udp')) return;
     const { config, id, members, sorry } = record.service;
     const { member, isDrained, servedMs = 0, troubleMs, failedMs = -Infinity, failingMs } = state;
+    if (!member.hasRole && !member.isStandby)
+      this.#promises.commands.checkNoFault(`${own.name} resets the sessions of ${id} on ${member.machine}`);
     const sinceMs = servedMs - this.#promises.bounds.settleMs;
     const isFailBack = member.isStandby && !isDrained && config.failBack?.connections === 'reset' && !member.hasTypo;
     if (troubleMs >= sinceMs || forward !== config.mode || isFailBack || address === sorry?.address) return;

@@ -4,25 +4,32 @@ import type { Config } from '../../model/config/config.ts';
 import { indexServices } from '../../model/config/find-service.ts';
 import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { formatDestinationLabel } from '../../model/destination-label.ts';
 import { findOverride } from '../overrides/weight-override.ts';
-import type { Runtime } from '../runtime/runtime.ts';
 import type { TableInputs } from '../table/table-inputs.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import { CheckEvents } from './check-events.ts';
 import { ConfirmedChecks } from './confirmed-checks.ts';
 import { FallbackStore } from './fallback-store.ts';
 import { type HealthOfService, losesDestination } from './health/carry-over.ts';
-import { type ProbePlan, type ProbeSpec, splitRoleProbes } from './health/probes-from-config.ts';
+import {
+  type CheckedDestination,
+  type ProbePlan,
+  type ProbeSpec,
+  splitRoleProbes,
+} from './health/probes-from-config.ts';
 import type { ChecksView } from './health/service-rating.ts';
 import { buildInitialStates, type PreviousHealthLookup, snapshotHealth } from './initial-probe-state.ts';
 import { KernelWeights } from './kernel-weights.ts';
 import { Prober } from './prober.ts';
 import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 import { ResetGuard } from './reset-guard.ts';
+import { SelfDrains, type SelfDrainsOptions } from './self-drain/self-drains.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
 
-export interface HealthChecksOptions extends Runtime, Omit<ServicePoliciesOptions, 'clock' | 'prober'> {
-  readonly runtimeFolder: string;
+export interface HealthChecksOptions
+  extends Omit<SelfDrainsOptions, 'listChecks'>,
+    Omit<ServicePoliciesOptions, 'clock' | 'prober' | 'drainsItself'> {
   readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;
   /** Called when a result may have changed a weight. */
   readonly onResult: (cause: string) => void;
@@ -48,6 +55,7 @@ interface EarlierResults {
 export class HealthChecks {
   readonly prober: Prober;
   readonly policies: ServicePolicies;
+  readonly selfDrains: SelfDrains;
   readonly resets: ResetGuard;
   readonly confirmedChecks: ConfirmedChecks;
   readonly #options: HealthChecksOptions;
@@ -57,7 +65,14 @@ export class HealthChecks {
   #earlier: EarlierResults | undefined;
 
   constructor(options: HealthChecksOptions) {
-    const { clock, overrides, onResult } = options;
+    const { clock, onResult } = options;
+    this.selfDrains = new SelfDrains({
+      ...options,
+      listChecks: (...destination) =>
+        this.policies.getProbeKeys(...destination).flatMap((key) => this.prober.getState(key) ?? []),
+    });
+    const overrides = () => this.selfDrains.overrides;
+    const drainsItself = (user: CheckedDestination) => this.selfDrains.has(user.service, formatDestinationLabel(user));
     const events = new CheckEvents(options.journal, () => this.prober.plan);
     const listUsers = ({ key }: ProbeSpec) => this.prober.plan.users.get(key) ?? [];
     this.#options = options;
@@ -68,12 +83,15 @@ export class HealthChecks {
       shouldDamp: (spec) => !listUsers(spec).some(({ service }) => this.policies.hasLostQuorum(service)),
       isDrained: (spec) =>
         listUsers(spec).every(
-          (user) => findOverride(overrides(), user.realserver, user.service, clock.wall())?.weight === 0,
+          (user) =>
+            drainsItself(user) || findOverride(overrides(), user.realserver, user.service, clock.wall())?.weight === 0,
         ),
+      onDraining: (spec) => this.selfDrains.onDrainingStatus(listUsers(spec)),
       onHealthChange: (...change) => {
-        onResult(events.logHealthChange(...change));
-        options.onHealthChange();
         const [spec, { verdict }] = change;
+        const isAway = verdict === 'down' && !spec.check.role && listUsers(spec).every(drainsItself);
+        onResult(isAway ? 'a realserver is away after its own drain' : events.logHealthChange(...change));
+        options.onHealthChange();
         const failed = verdict === 'down' && !spec.check.role ? listUsers(spec) : [];
         for (const service of failed.flatMap((user) => indexServices(this.#services).get(user.service) ?? []))
           this.resets.hurry(service);
@@ -93,6 +111,8 @@ export class HealthChecks {
     this.policies = new ServicePolicies({
       ...options,
       prober: this.prober,
+      overrides,
+      drainsItself: (...destination) => this.selfDrains.has(...destination),
       onEvaluated: (service, members, health) => {
         this.#fallbacks.record(service, health);
         options.onEvaluated(service, members, health);
@@ -112,6 +132,7 @@ export class HealthChecks {
   stop(): void {
     this.prober.stop();
     this.confirmedChecks.stop();
+    this.selfDrains.stop();
   }
 
   get view(): ChecksView {
@@ -131,6 +152,7 @@ export class HealthChecks {
     const table = new KernelWeights(entries, cause === 'start' ? this.#fallbacks.saved : {});
     this.#fallbacks.retain(this.#services);
     this.policies.configure(config, table, renames);
+    this.selfDrains.configure(config, renames);
     // Skip the start-up jitter after a role change, so that a new MASTER probes immediately.
     this.#skipsJitter = cause === 'role';
     // Only new probes need an initial state, so only their services are examined.
@@ -203,7 +225,8 @@ export class HealthChecks {
 
   /** Evaluates the service policies, and returns what the weights in the table depend on. */
   evaluate(): TableInputs {
-    const { clock, overrides } = this.#options;
+    const { clock } = this.#options;
+    this.selfDrains.update();
     this.policies.evaluate();
     this.confirmedChecks.update(this.#services);
     this.#fallbacks.save();
@@ -219,13 +242,14 @@ export class HealthChecks {
           ...health,
           forMs: nowMs - sinceMs,
           hasFailed,
+          isAway: this.selfDrains.has(service, realserver),
           mayBeHealthy: !hasFailed && !down.some(({ wasRemoved }) => wasRemoved),
           lacksRole: this.getFailures(service, realserver).lacksRole,
         };
       },
       policy: (service) => this.policies.getPolicy(service, nowMs),
       defersReset: (service, destination) => this.resets.defers(service, destination, nowMs),
-      overrides: overrides(),
+      overrides: this.selfDrains.overrides,
       wallMs: clock.wall(),
     };
   }

@@ -58,6 +58,8 @@ export interface ProberOptions {
   readonly onRoleDoubt?: (spec: ProbeSpec) => void;
   /** Called when the `doubt` of a check has changed. */
   readonly onDoubtChange?: () => void;
+  /** Called for each probe that gets the `draining_status`. */
+  readonly onDraining?: (spec: ProbeSpec) => void;
 }
 
 /** Initial state of a probe that has not run yet. */
@@ -320,6 +322,7 @@ export class Prober {
     active.run = null;
     this.#pools[pool].running -= 1;
     const { doubt } = active.state;
+    if ('isDraining' in result) this.#options.onDraining?.(active.spec);
     this.#finish(key, active, result, run.startedMs);
     if (active.state.doubt !== doubt) this.#options.onDoubtChange?.();
     this.#runWaiting(pool);

@@ -19,6 +19,8 @@ export interface RealserverStateCacheOptions {
   readonly clock: Clock;
   readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
   readonly overrides: () => readonly Override[];
+  /** Its result changes only together with the list of `overrides`. */
+  readonly drainsItself?: (service: string, realserver: string) => boolean;
 }
 
 /** The states of one service's realservers at one moment. The same object is reused until one of the states changes. */
@@ -118,7 +120,8 @@ export class RealserverStateCache {
     const denial = roles
       .map((key) => prober.getState(key))
       .find((state) => state?.verdict === 'down' && state.lastError !== null);
-    const isDeliberate = down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
+    const isAway = verdict === 'down' && this.#options.drainsItself?.(service.name, label) === true;
+    const isDeliberate = isAway || down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
     const override = this.#findOverride(service, name);
     const isPresumed = verdict === 'down' && error === null;
     const doubt = combineDoubts(all.map((key) => prober.getState(key)?.doubt));
@@ -130,6 +133,7 @@ export class RealserverStateCache {
       ...(denial?.lastError && { roleError: denial.lastError }),
       ...(destination.standby && { isStandby: true }),
       ...(doubt && { doubt }),
+      ...(isAway && { isAway }),
       sinceMs,
       isPresumed,
       isPresumedUp: verdict === 'up' && all.some((key) => isPresumedUp(prober.getState(key))),

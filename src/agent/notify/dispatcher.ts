@@ -34,6 +34,7 @@ export interface NotificationDispatcherOptions
     Pick<RoleCommandsOptions, 'isRoleKnown'> {
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
+  readonly drainsItself?: (service: string, realserver: string) => boolean;
   readonly policies: Pick<ServicePolicies, 'listWithStandbys'>;
   /** Lists the trackers whose failure need not change a VRRP state. Returns undefined while that is not known. */
   readonly listAlertingTrackers: () => readonly TrackerState[] | undefined;
@@ -161,9 +162,9 @@ export class NotificationDispatcher {
       this.#health = null;
       return;
     }
-    const { clock, prober } = this.#options;
+    const { clock, prober, drainsItself } = this.#options;
     const before = this.#health;
-    const now = buildHealthSnapshot(prober.plan, (key) => prober.getState(key));
+    const now = buildHealthSnapshot(prober.plan, (key) => prober.getState(key), drainsItself);
     this.#health = before === null ? now : keepKnownHealth(before, now);
     const changes = before === null ? [] : findHealthChanges(before, this.#health);
     for (const change of changes) this.#alerter.onHealthChange(change, clock.wall());

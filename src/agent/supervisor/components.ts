@@ -33,6 +33,7 @@ import { OverrideManager } from '../overrides/override-manager.ts';
 import { OverrideStore } from '../overrides/override-store.ts';
 import { PeerSync } from '../peer-sync/peer-sync.ts';
 import { ResyncManager } from '../resync/resync-manager.ts';
+import { countActiveConnections } from '../table/table-lookup.ts';
 import type { SupervisorSystem } from './system.ts';
 
 export interface EventHandlers extends Pick<ActiveConfigOptions, 'apply' | 'onTrial' | 'onActivated'> {
@@ -155,6 +156,7 @@ export class Components {
         spec.path === undefined
           ? createProbe(spec)
           : createViaVipProbe(spec, this.ipvsController.probePaths, createProbe),
+      countConnections: (addresses) => countActiveConnections(this.view.table.entries, addresses),
       onResult: (cause) => this.ipvsController.scheduleReconcile(cause),
       onHealthChange,
       onDoubtChange: () => this.ipvsController.scheduleSuspects(),
@@ -233,6 +235,7 @@ export class Components {
       ...options,
       prober: this.checks.prober,
       policies: this.checks.policies,
+      drainsItself: (...destination) => this.checks.selfDrains.has(...destination),
       listAlertingTrackers: () => this.trackers.listAlerting(this.view),
       isRoleKnown: () => this.vrrpClient.isAlive,
     });

@@ -4,6 +4,7 @@ import type { ConnectionReport } from '../../model/status/connection-report.ts';
 import type { ProcessUsage } from '../../model/status/metrics.ts';
 import type { Bird } from '../bgp/session-monitor.ts';
 import type { ProbeSpec } from '../checks/health/probes-from-config.ts';
+import type { AskRealserver } from '../checks/probes/drain-question.ts';
 import type { Probe } from '../checks/probes/probe-factory.ts';
 import type { TrackedProcessesOptions } from '../failover/tracked-processes.ts';
 import type { VrrpClientOptions } from '../failover/vrrp-client.ts';
@@ -49,6 +50,7 @@ export interface SupervisorSystem
   readonly bird: Bird;
   readonly resyncTransport: ResyncTransport;
   readonly createProbe: (spec: ProbeSpec) => Probe;
+  readonly askRealserver: AskRealserver;
   readonly runProgram: RunProgram;
   readonly runScript: RunScript;
   readonly findLocalInterfaces: typeof findLocalInterfaces;

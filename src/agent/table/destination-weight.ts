@@ -71,12 +71,13 @@ function ramp(fullWeight: number, servedMs: number, { slowStartMs }: ServiceConf
 
 function chooseFailAction(
   { onFail: { action, afterMs } }: ServiceConfig,
-  { verdict, forMs, hasFailed, mayBeHealthy }: RealserverHealth,
+  { verdict, forMs, hasFailed, mayBeHealthy, isAway, lacksRole }: RealserverHealth,
   isSticky: boolean,
   isDrained: boolean,
 ): 'removed' | 'reset' | undefined {
   if (verdict !== 'down' || mayBeHealthy) return undefined;
-  if (action === 'reset') return hasFailed && forMs >= afterMs ? 'reset' : undefined;
+  // The sessions of a former primary must end even during its own drain, or there would be two writers.
+  if (action === 'reset') return hasFailed && forMs >= afterMs && (!isAway || lacksRole) ? 'reset' : undefined;
   // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
   // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
   const isDue = action === 'remove' ? forMs >= afterMs : isSticky;

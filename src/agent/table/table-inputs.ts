@@ -15,6 +15,8 @@ export interface RealserverHealth {
   readonly hasFailed?: boolean;
   /** Whether no probe has failed, and it is still in the table. A suspect or a leaving realserver also has weight 0. */
   readonly mayBeHealthy?: boolean;
+  /** Whether the realserver has drained itself, so that a failed check is no fault. */
+  readonly isAway?: boolean;
   /** Whether a role check is not up. */
   readonly lacksRole?: boolean;
 }

@@ -30,3 +30,10 @@ export class TableLookup {
 export function getServiceId(change: IpvsChange): ServiceId {
   return 'service' in change ? change.service.id : change.id;
 }
+
+/** Counts the open connections to these realserver addresses, in all services. */
+export function countActiveConnections(entries: readonly ServiceEntry[], addresses: ReadonlySet<string>): number {
+  return entries
+    .flatMap(({ destinations }) => destinations)
+    .reduce((sum, { destination, active }) => sum + (addresses.has(destination.address) ? active : 0), 0);
+}

@@ -15,6 +15,7 @@ import { smtp, webhookSchema } from './schema/alerts.ts';
 import { bgpSchema } from './schema/bgp.ts';
 import { ipvs, type metrics, sync } from './schema/cluster-settings.ts';
 import { director, type realserver } from './schema/hosts.ts';
+import { selfDrainSettings } from './schema/self-drain.ts';
 import { topology } from './schema/topology.ts';
 import { findMismatch } from './schema-mismatch.ts';
 import type { SecretSource } from './secret-source.ts';
@@ -131,6 +132,7 @@ export const configSchema = z.object({
   directors: z.array(directorSchema),
   realservers: addedLater(z.array(realserverSchema)),
   bgp: z.optional(bgpSchema),
+  selfDrain: z.optional(z.object(selfDrainSettings.shape)),
   scripts: z.array(withVariants(trackScriptSchema)),
   instances: z.array(withVariants(instanceSchema)),
   syncGroups: z.array(withVariants(syncGroupSchema)),

@@ -60,7 +60,7 @@ export function findWeightObjections(
   return [...(hasNewZero ? findSchedulerObjections(service) : []), ...findQuorumObjections(service, weights, serving)];
 }
 
-function findSchedulerObjections({ name, scheduler, schedulerFallback }: ServiceConfig): string[] {
+export function findSchedulerObjections({ name, scheduler, schedulerFallback }: ServiceConfig): string[] {
   if (scheduler === 'dh')
     return [`service ${name} uses the dh scheduler, which refuses all clients that hash to a realserver with weight 0`];
   if ((scheduler !== 'sh' && scheduler !== 'mh') || schedulerFallback) return [];

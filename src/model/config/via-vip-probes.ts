@@ -113,7 +113,7 @@ type Dip = DirectorConfig['dips'][number];
  */
 export function selectProbeSource(
   { dips }: Pick<DirectorConfig, 'dips'>,
-  { family, address }: ProbePath,
+  { family, address }: Pick<ProbePath, 'family' | 'address'>,
 ): Dip | undefined {
   const sharedBits = (dip: Dip): number => commonPrefixLength(dip.address, address);
   return dips.filter((dip) => getFamily(dip.address) === family).toSorted((a, b) => sharedBits(b) - sharedBits(a))[0];

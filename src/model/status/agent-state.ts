@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { bgpState } from './bgp-state.ts';
 import { blocksState } from './block-state.ts';
 import { findingSchema } from './finding-schema.ts';
-import { checkState, policyState } from './health-state.ts';
+import { checkState, policyState, selfDrainState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
 import { notifyState } from './notify-state.ts';
 import { openEnum } from './open-enum.ts';
@@ -217,6 +217,8 @@ export const agentState = z.object({
    * running health checks and are not in the IPVS table.
    */
   waiting: z.array(z.string()).optional(),
+  /** Absent unless a realserver drains itself. */
+  selfDrains: z.array(selfDrainState).optional(),
   overrides: z.array(overrideState),
   /**
    * Why the agent cannot save its drains and weight overrides, for example because the disk is full. They are in
@@ -255,3 +257,4 @@ export type HoldState = z.infer<typeof holdState>;
 export type OverrideState = z.infer<typeof overrideState>;
 export type PolicyState = z.infer<typeof policyState>;
 export type CheckState = z.infer<typeof checkState>;
+export type SelfDrainState = z.infer<typeof selfDrainState>;

@@ -104,7 +104,7 @@ export function formatUtcTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-const STALE_DRAIN_MS = 86_400_000;
+export const STALE_DRAIN_MS = 86_400_000;
 
 /**
  * Returns an alarm for a drain or weight override that is older than a day and has no end time, since it may have been

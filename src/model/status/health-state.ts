@@ -9,8 +9,8 @@ export const checkState = z.object({
   port: z.number().int().optional(),
   /** A readable description of the health check, such as `http 10.77.1.21:80 /index.html`. */
   check: z.string(),
-  /** A role check is never `down`. If it fails, its verdict is `no-role`. */
-  verdict: openEnum(['up', 'down', 'unknown', 'no-role']),
+  /** A failed role check is `no-role`. Another failed check is `away` while its realserver drains itself. */
+  verdict: openEnum(['up', 'down', 'unknown', 'no-role', 'away']),
   /** Present for a check with `role: true`. */
   role: z.literal(true).optional(),
   since: z.number(),
@@ -87,4 +87,15 @@ export const policyState = z.object({
     .optional(),
   /** Realservers in slow start, with their target weight and the time when they reach it. */
   rising: z.array(z.object({ realserver: z.string(), weight: z.number().int(), until: z.number() })),
+});
+
+/** A drain that a realserver has asked for, in one service. It lasts until the realserver has returned. */
+export const selfDrainState = z.object({
+  realserver: z.string(),
+  service: z.string(),
+  /** `command` is `lvs-drain`, and `status` is the `draining_status` of a check. */
+  reason: openEnum(['shutdown', 'command', 'status']),
+  since: z.number(),
+  /** Whether the realserver still gets new connections, because the service cannot do without it. */
+  isNeeded: z.boolean(),
 });

@@ -263,7 +263,7 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
   return [
     gauge(
       'lvs_realserver_verdict',
-      '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver. A failed role check does not count.',
+      '1 for the current health status of the realserver in the service, 0 for the other statuses. The status combines all checks of the realserver. A failed role check does not count. A realserver that is away after its own drain is unknown.',
       verdicts,
     ),
     gauge('lvs_realserver_role', '1 if the realserver passes the role checks of the service, otherwise 0.', roles),
@@ -283,12 +283,12 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
 
 /**
  * Combines the results of several health checks in the same way as the agent. The result is `down` if any check is
- * down. Otherwise it is `unknown` if any check is unknown, and `up` if all checks are up.
+ * down. Otherwise it is `unknown` if any check is unknown or away, and `up` if all checks are up.
  */
 function combineVerdicts(checks: readonly CheckState[]): CheckState['verdict'] {
   const has = (verdict: CheckState['verdict']): boolean => checks.some((check) => check.verdict === verdict);
   if (has('down')) return 'down';
-  return has('unknown') ? 'unknown' : 'up';
+  return has('unknown') || has('away') ? 'unknown' : 'up';
 }
 
 function limitDestinations(state: AgentState): AgentState {

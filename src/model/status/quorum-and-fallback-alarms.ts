@@ -9,6 +9,7 @@ import { abbreviateNames } from '../repeated-lines.ts';
 import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 import { listRoleHolders } from './roles-and-standbys.ts';
+import { formatSelfDrainNotes } from './self-drains.ts';
 
 export function listPolicyAlarms(policy: PolicyState): Finding[] {
   const { name, quorum, sorry, failOpen } = policy;
@@ -49,8 +50,10 @@ const SORRY_SERVER_SUFFIXES: Readonly<Record<string, string>> = {
 };
 
 /** Returns notes about conditions that affect the IPVS table but are not problems, such as slow start. */
-export function formatPolicyNotes({ checks, policies = [], waiting = [] }: AgentState): string[] {
+export function formatPolicyNotes(state: AgentState): string[] {
+  const { checks, policies = [], waiting = [] } = state;
   return [
+    ...formatSelfDrainNotes(state),
     ...formatRoleNotes(checks),
     ...policies.flatMap(formatStandbyNote),
     ...policies.flatMap(formatSuspectNotes),

@@ -1,7 +1,9 @@
 /** Reads from an agent's state which realservers have a role, and which ones wait for their turn. */
+
 import { memoize } from '../memoize.ts';
 import type { AgentState, CheckState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
+import { findSelfDrain } from './self-drains.ts';
 
 export function lacksRole(checks: readonly CheckState[]): boolean {
   return checks.some(({ verdict }) => verdict === 'no-role');
@@ -41,6 +43,7 @@ export function isListed(labels: readonly string[] | undefined, realserver: stri
 export function explainWaiting(state: AgentState, realserver: string, service: string): string | undefined {
   const checks = state.checks.filter((check) => check.service === service && check.realserver === realserver);
   if (checks.some(({ verdict }) => verdict === 'down')) return undefined;
+  if (findSelfDrain(state, realserver, service)?.isNeeded === false) return 'it has drained itself';
   if (lacksRole(checks)) return 'it does not have the role';
   if (isSuspect(state, service, realserver)) return 'it is suspect until its next probe passes';
   const standbys = findStandbys(state, service);

@@ -20,12 +20,13 @@ import type { PeerName } from './plan.ts';
 import { startNamespaceRealservers } from './realservers.ts';
 import { formatCpuStress } from './table.ts';
 
-const DEFAULTS = { rounds: 3, loops: 16, seconds: 60 };
-const USAGE = `npm run bench -- hypervisor [--rounds N] [--loops N] [--seconds N] [--release VERSION]
+const DEFAULTS = { rounds: 3, loops: 16, seconds: 60, advert: BUSY_ADVERT_MS };
+const USAGE = `npm run bench -- hypervisor [--rounds N] [--loops N] [--seconds N] [--advert MS] [--release VERSION]
 Counts the role changes of lvs-agent and keepalived while this host is overloaded at normal priority.
   --rounds   rounds of the comparison (default ${DEFAULTS.rounds})
   --loops    busy loops for each processor of this host (default ${DEFAULTS.loops})
-  --seconds  duration of each measurement (default ${DEFAULTS.seconds})`;
+  --seconds  duration of each measurement (default ${DEFAULTS.seconds})
+  --advert   the advertisement interval in ms (default ${DEFAULTS.advert})`;
 
 /** Each loop has a session of its own, like each machine, so that the scheduler's automatic groups favour none. */
 function startLoops(count: number, seconds: number): void {
@@ -52,7 +53,7 @@ export async function benchHypervisor(args: readonly string[]): Promise<void> {
   const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   await buildThisTree();
   const results = await withFreshLab(['lb1', 'lb2'], async (lab) => {
-    const setting = { mode: 'dr', advertMs: BUSY_ADVERT_MS } as const;
+    const setting = { mode: 'dr', advertMs: numbers.advert } as const;
     const testbed = { lab, setting, topology: join(lab.paths.folder, 'topology.yaml') };
     await writeFile(testbed.topology, renderTopology(setting));
     await startNamespaceRealservers(lab, setting.mode);

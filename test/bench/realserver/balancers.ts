@@ -1,14 +1,17 @@
 /** The programs that the realserver benchmark compares, each with the timing of `lvsctl init` and with its defaults. */
+
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { parse } from 'yaml';
+import { renderStarterTopology } from '../../../src/controller/commands/init/starter-files.ts';
 import { TEMPLATES } from '../../../src/controller/commands/init/templates.ts';
 import { run, runScript } from '../../../vm-lab/exec.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 import { storedConfig } from '../../agent/stored-config-fixture.ts';
 import { getSubjectPath } from '../subject-path.ts';
 import { CHECK_PATH, DIP, HEALTHY, type Pool } from './pools.ts';
+import { runRetryScript } from './retry-rules.ts';
 
 export interface Balancer {
   readonly name: string;
@@ -20,7 +23,9 @@ export interface Balancer {
 }
 
 const EXAMPLE = new URL(`../../../inventory/topologies/${TEMPLATES.web.example}.yaml`, import.meta.url);
-const STARTER_TOPOLOGY = await readFile(EXAMPLE, 'utf8');
+const STARTER_TOPOLOGY = renderStarterTopology(TEMPLATES.web, await readFile(EXAMPLE, 'utf8'));
+const { check_defaults, retry_refused, self_drain } = parse(STARTER_TOPOLOGY);
+export const INIT_SECTIONS = { check_defaults, retry_refused, self_drain };
 const [INIT] = storedConfig(STARTER_TOPOLOGY).config.services;
 const SCHEDULER = INIT.scheduler;
 const { retries: RETRIES, rise: RISE, ...TIMES } = INIT.realservers[0].checks[0].timing;
@@ -30,30 +35,41 @@ function inSeconds(interval: number, timeout: number, retries: number, delay: nu
   return { intervalMs: 1000 * interval, detectionMs: 1000 * (interval + (1 + retries) * timeout + retries * delay) };
 }
 
+const hasMachines = (pools: readonly Pool[]) => pools.some(({ fault }) => fault === 'rebooted');
+
+export function buildTopology(pools: readonly Pool[], sections: object) {
+  const all = [...HEALTHY, ...pools.map(({ victim }) => victim)];
+  const toService = ({ vip, victim }: Pool) => ({
+    listen: `${vip}:80`,
+    mode: 'dr',
+    scheduler: SCHEDULER,
+    realservers: [...HEALTHY, victim].map(({ name }) => name),
+    checks: [{ http: CHECK_PATH, status: 200 }],
+  });
+  return {
+    cluster: 'bench',
+    directors: { lb1: { dip: { eth1: DIP } } },
+    realservers: Object.fromEntries(
+      all.map(({ name, address }) => [name, { rip: address, managed: hasMachines(pools) }]),
+    ),
+    vrrp: { public: { vrid: 51, prefer: ['lb1'], vips: pools.map(({ vip }) => vip) } },
+    services: Object.fromEntries(pools.map((pool, index) => [`pool${index}`, toService(pool)])),
+    ...sections,
+  };
+}
+
 function createLvsctl(sections: object): Pick<Balancer, 'start' | 'stop'> {
+  async function changeRules(lab: Lab, pools: readonly Pool[], command: 'start' | 'stop') {
+    for (const { victim } of hasMachines(pools) ? [] : pools)
+      await runRetryScript(lab, buildTopology(pools, sections), victim.name, command);
+  }
   return {
     async start(lab, pools) {
-      const all = [...HEALTHY, ...pools.map(({ victim }) => victim)];
-      const toService = ({ vip, victim }: Pool) => ({
-        listen: `${vip}:80`,
-        mode: 'dr',
-        scheduler: SCHEDULER,
-        realservers: [...HEALTHY, victim].map(({ name }) => name),
-        checks: [{ http: CHECK_PATH, status: 200 }],
-      });
-      const topology = {
-        cluster: 'bench',
-        directors: { lb1: { dip: { eth1: DIP } } },
-        realservers: Object.fromEntries(all.map(({ name, address }) => [name, { rip: address, managed: false }])),
-        vrrp: { public: { vrid: 51, prefer: ['lb1'], vips: pools.map(({ vip }) => vip) } },
-        services: Object.fromEntries(pools.map((pool, index) => [`pool${index}`, toService(pool)])),
-        ...sections,
-      };
-      const path = join(lab.paths.folder, 'topology.yaml');
-      await writeFile(path, JSON.stringify(topology));
+      await writeFile(join(lab.paths.folder, 'topology.yaml'), JSON.stringify(buildTopology(pools, sections)));
       await runLvsctl(lab, 'apply');
+      await changeRules(lab, pools, 'start');
     },
-    stop: (lab) => runLvsctl(lab, 'destroy'),
+    stop: (lab, pools) => runLvsctl(lab, 'destroy').then(() => changeRules(lab, pools, 'stop')),
   };
 }
 
@@ -97,7 +113,7 @@ ${[...HEALTHY, victim].map(({ name, address }) => `  server ${name} ${address}:8
 const SAME = inSeconds(INTERVAL, TIMEOUT, RETRIES, DELAY);
 
 export const BALANCERS: readonly Balancer[] = [
-  { name: 'lvsctl-init', ...SAME, ...createLvsctl({ check_defaults: parse(STARTER_TOPOLOGY).check_defaults }) },
+  { name: 'lvsctl-init', ...SAME, ...createLvsctl(INIT_SECTIONS) },
   { name: 'lvsctl-defaults', ...inSeconds(5, 2, 2, 1), ...createLvsctl({}) },
   {
     name: 'keepalived-same',

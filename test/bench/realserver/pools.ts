@@ -6,7 +6,7 @@ import { getAddress } from '../../../vm-lab/hosts-and-addresses.ts';
 import { runInLab } from '../../../vm-lab/namespace.ts';
 import type { Lab } from '../../../vm-lab/open-running-lab.ts';
 
-export const CHECK_PATH = '/healthz';
+export const CHECK_PATH = '/index.html';
 export const DIP = getAddress('lb1', 'front');
 
 export interface Realserver {
@@ -21,10 +21,14 @@ const setPort = (state: string) => (name: string) => `ip -n fabric link set ${na
 
 export const FAULTS = {
   killed: { start: signal('KILL'), end: startNginx },
+  restarted: {
+    start: (name: string) => `${signal('QUIT')(name)}\n(sleep 1; ${startNginx(name)}) </dev/null >/dev/null 2>&1 &`,
+    end: () => ':',
+  },
   frozen: { start: signal('STOP'), end: signal('CONT') },
   silent: { start: setPort('nomaster'), end: setPort('master front') },
 };
-export type Fault = keyof typeof FAULTS;
+export type Fault = keyof typeof FAULTS | 'rebooted';
 
 export interface Pool {
   readonly vip: string;
@@ -69,6 +73,7 @@ ip address add ${address}/24 dev eth1
 ${vips.map((vip) => `ip address add ${vip}/32 dev lo`).join('\n')}
 END
 mkdir /run/${name}
+truncate -s 200M /run/${name}/big
 cat >/run/${name}/nginx.conf <<'END'
 user root;
 master_process off;
@@ -81,6 +86,7 @@ http {
   server {
     listen 80 backlog=4096;
     location / { return 200 "${name}\\n"; }
+    location = /big { root /run/${name}; }
     location = ${CHECK_PATH} { access_log /run/${name}/probes time; return 200; }
   }
 }

@@ -9,19 +9,22 @@ import { formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { formatNumber } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
-import { BALANCERS, type Balancer } from './balancers.ts';
+import { BALANCERS, type Balancer, buildTopology, INIT_SECTIONS } from './balancers.ts';
 import { FAULTS, type Fault, listPools, type Pool, readProbeTimes, runShell, startRealservers } from './pools.ts';
+import { MACHINES, measureReboot } from './reboot.ts';
+import { measureRuleCost } from './retry-rules.ts';
 
-const DEFAULTS = { phases: 5, rate: 20, patience: 30, skip: 0, programs: BALANCERS.length };
-const USAGE = `npm run bench -- realserver [--phases N] [--rate N] [--patience N] [--skip N] [--programs N] [--json]
-Kills, freezes and disconnects one of three realservers, and counts the requests that fail or wait.
-  --phases    how many faults of each kind are spread over the check interval, at most 20 (default ${DEFAULTS.phases})
+const DEFAULTS = { phases: 5, rate: 20, patience: 30, rounds: 15, skip: 0, programs: BALANCERS.length };
+const USAGE = `npm run bench -- realserver [--phases N] [--rate N] [--patience N] [--rounds N] [--skip N] [--programs N] [--json]
+Kills, restarts, freezes, disconnects and reboots one of three realservers, and counts the requests that fail or wait.
+  --phases    how many faults of each kind are spread over the check interval, at most 15 (default ${DEFAULTS.phases})
   --rate      new connections per second to each pool (default ${DEFAULTS.rate})
   --patience  seconds for which a client waits for its response (default ${DEFAULTS.patience})
+  --rounds    downloads with and without the rules of retry_refused (default ${DEFAULTS.rounds})
   --skip      leaves out the first N programs
   --programs  runs only N of: ${BALANCERS.map(({ name }) => name).join(', ')}`;
 const LOAD = { delayedAfterMs: 500, freshSource: true };
-const MAX_WAIT_MS = 3_500;
+const MAX_WAIT_MS = 2_500;
 
 interface Result {
   readonly balancer: string;
@@ -30,6 +33,8 @@ interface Result {
   readonly delayed: number;
   /** Of the requests that started after the fault. No balancer can save one that the realserver had accepted. */
   readonly longestMs: number;
+  /** The downloads that ran on the realserver when it was told to reboot. */
+  readonly downloads?: { readonly running: number; readonly cut: number };
 }
 
 async function waitForProbes(lab: Lab, pools: readonly Pool[], sinceMs: number, timeoutMs: number): Promise<void> {
@@ -108,40 +113,52 @@ function listGoals(results: readonly Result[]): Goal[] {
         const text = `${ours.fault}: ${formatNumber(ratio)} times the requests that ${name} hits (goal: ${share})`;
         return [{ text, met: ratio <= share }];
       };
-      const wait = { text: `silent: no client waits more than ${MAX_WAIT_MS} ms`, met: ours.longestMs <= MAX_WAIT_MS };
-      return [
-        ...compare('lvsctl-defaults', 0.2),
-        ...compare('keepalived-same', 0.5),
-        ...(ours.fault === 'silent' ? [wait] : []),
-      ];
+      const { fault, failed, delayed, longestMs, downloads } = ours;
+      if (downloads !== undefined) {
+        const met = failed + delayed + downloads.cut === 0 && downloads.running > 0;
+        return [{ text: `${fault}: no request fails or waits, and no download is cut`, met }];
+      }
+      if (fault === 'frozen') return [...compare('lvsctl-defaults', 0.2), ...compare('keepalived-same', 0.5)];
+      const text = `${fault}: no request fails, and none waits more than ${MAX_WAIT_MS} ms`;
+      return [{ text, met: failed === 0 && longestMs <= MAX_WAIT_MS }];
     });
 }
 
-function formatResult({ balancer, fault, failed, delayed, longestMs }: Result): string {
+function formatResult({ balancer, fault, failed, delayed, longestMs, downloads }: Result): string {
   const longest =
     longestMs < LOAD.delayedAfterMs ? `below ${LOAD.delayedAfterMs / 1000}` : (longestMs / 1000).toFixed(1);
-  return `${balancer}, ${fault}: ${failed} failed, ${delayed} delayed, longest wait ${longest} s`;
+  return `${balancer}, ${fault}: ${failed} failed, ${delayed} delayed, longest wait ${longest} s${downloads ? `, ${downloads.cut} of ${downloads.running} downloads cut` : ''}`;
 }
 
 export async function benchRealserver(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  if (numbers.phases < 1 || numbers.phases > 20 || numbers.rate < 1) {
-    console.error(`--phases must be 1 to 20, and --rate at least 1\n${USAGE}`);
+  if (numbers.phases < 1 || numbers.phases > 15 || numbers.rate < 1 || numbers.rounds < 1) {
+    console.error(`--phases must be 1 to 15, and --rate and --rounds at least 1\n${USAGE}`);
     process.exit(5);
   }
   await buildThisTree();
   const pools = listPools(numbers.phases);
   const results: Result[] = [];
-  await withFreshLab(['lb1'], async (lab) => {
-    // The lab's web server has port 80, which HAProxy needs.
-    await runScript(lab, 'lb1', 'systemctl stop nginx');
+  const balancers = BALANCERS.slice(numbers.skip, numbers.skip + numbers.programs);
+  const record = (own: readonly Result[]) => {
+    results.push(...own);
+    if (!json) console.log(own.map(formatResult).join('\n'));
+  };
+  // The lab's web server has port 80, which HAProxy needs.
+  const freePort = (lab: Lab) => runScript(lab, 'lb1', 'systemctl stop nginx');
+  const cost = await withFreshLab(['lb1'], async (lab) => {
+    await freePort(lab);
     await startRealservers(lab, pools);
-    for (const balancer of BALANCERS.slice(numbers.skip, numbers.skip + numbers.programs)) {
-      const own = await measure(lab, pools, balancer, numbers);
-      results.push(...own);
-      if (!json) console.log(own.map(formatResult).join('\n'));
-    }
+    for (const balancer of balancers) record(await measure(lab, pools, balancer, numbers));
+    return measureRuleCost(lab, buildTopology(pools, INIT_SECTIONS), pools[0].victim, numbers.rounds);
   });
-  const goals = listGoals(results);
-  console.log(json ? JSON.stringify({ results, goals }) : goals.map(formatGoal).join('\n'));
+  await withFreshLab(['lb1', ...MACHINES], async (lab) => {
+    await freePort(lab);
+    const plan = { ...LOAD, timeoutMs: numbers.patience * 1000, intervalMs: 1000 / numbers.rate };
+    for (const balancer of balancers) record([await measureReboot(lab, balancer, plan)]);
+  });
+  const [ours, bare, least, most] = [cost.withRules, cost.without, ...cost.spread].map(Math.round);
+  const text = `a download gets ${ours} MB/s with the rules of retry_refused, and ${bare} without (${least} to ${most})`;
+  const goals = [...listGoals(results), { text, met: cost.withRules >= cost.spread[0] }];
+  console.log(json ? JSON.stringify({ results, cost, goals }) : goals.map(formatGoal).join('\n'));
 }

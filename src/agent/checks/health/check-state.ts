@@ -22,6 +22,8 @@ export type ProbeResult =
       readonly weight?: number;
       /** When the server's certificate expires, in epoch ms. */
       readonly certificateUntil?: number;
+      /** Set if the server has answered with the `draining_status`. */
+      readonly isDraining?: true;
     }
   | {
       readonly ok: false;

@@ -49,6 +49,8 @@ export interface ServiceMember {
   readonly roleError?: string;
   readonly isStandby?: true;
   readonly doubt?: Doubt;
+  /** Set if it is down after its own drain, which is no fault. */
+  readonly isAway?: true;
   /**
    * True if the realserver is assumed to be down because it had weight 0 in the kernel when the agent started. No check
    * has confirmed this yet.
@@ -59,8 +61,8 @@ export interface ServiceMember {
   /** True if the realserver is down, but has passed the latest probe of each check that is down. */
   readonly isRecovering: boolean;
   /**
-   * True if the realserver is down because a `file` check fails. Operators cause such a failure on purpose, so it does
-   * not count towards fail-open.
+   * True if the realserver is down because a `file` check fails, or is away. That happens on purpose, so it does not
+   * count towards fail-open.
    */
   readonly isDeliberate: boolean;
   readonly sinceMs: number;

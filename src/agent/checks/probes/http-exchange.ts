@@ -35,6 +35,7 @@ export function exchangeHttp(
   const reader = new ResponseReader(
     expected.method,
     (head) => {
+      if (head.status === expected.drainingStatus) attempt.isDraining = true;
       statusError = findStatusProblem(expected, head);
       attempt.stage = 'while reading the body';
     },
@@ -42,7 +43,8 @@ export function exchangeHttp(
   );
   const conclude = (problem: string | undefined): void => {
     const error = problem ?? statusError;
-    if (error !== undefined) fail(error);
+    if (attempt.isDraining) settle();
+    else if (error !== undefined) fail(error);
     else if (body.isTooLong) fail(`sent a body of more than ${MAX_BODY_BYTES} bytes`);
     else if (reader.isComplete) {
       const mismatch = body.findMismatch();

@@ -10,6 +10,8 @@ const now = createCachedClock(() => performance.now());
 export interface Attempt {
   /** The current stage of the probe, shown in timeout messages, such as `while connecting`. */
   stage: string;
+  /** Set this before the probe passes, if the server has asked for a drain. */
+  isDraining?: true;
   /**
    * Ends the probe. Only the first call has an effect.
    * @param error - undefined if the probe passed
@@ -50,7 +52,7 @@ export function runAttempt(
       signal.removeEventListener('abort', abort);
       close?.();
       const latencyMs = now() - started;
-      if (error === undefined) resolve({ ok: true, latencyMs });
+      if (error === undefined) resolve(toSuccess(latencyMs, current));
       else
         resolve({
           ok: false,
@@ -68,6 +70,10 @@ export function runAttempt(
     close = start(current);
     if (isSettled) close();
   });
+}
+
+function toSuccess(latencyMs: number, { isDraining }: Attempt): ProbeResult {
+  return isDraining ? { ok: true, latencyMs, isDraining } : { ok: true, latencyMs };
 }
 
 function formatTimeout(spec: ProbeSpec, stage: string): string {

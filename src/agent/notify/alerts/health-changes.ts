@@ -27,18 +27,21 @@ export interface HealthChange extends Pick<HealthEntry, 'realserver' | 'service'
 
 export type HealthSnapshot = ReadonlyMap<string, HealthEntry>;
 
+/** @param drainsItself - such a realserver keeps its last known status while its checks fail */
 export function buildHealthSnapshot(
   { destinations, probes: specs }: ProbePlan,
   getState: (key: string) => CheckState | undefined,
+  drainsItself: (service: string, realserver: string) => boolean = () => false,
 ): HealthSnapshot {
   const realservers = destinations.map(({ service, probes, ...destination }): RealserverEntry => {
     const states = probes.flatMap((key) => (specs.get(key)?.check.role ? [] : (getState(key) ?? [])));
     const verdict = combineStatuses(states.map((state) => state.verdict));
     const failed = states.find((state) => state.verdict === 'down')?.lastError;
+    const realserver = formatDestinationLabel(destination);
     return {
-      realserver: formatDestinationLabel(destination),
+      realserver,
       service,
-      verdict,
+      verdict: verdict === 'down' && drainsItself(service, realserver) ? 'unknown' : verdict,
       serves: combineStatuses(probes.flatMap((key) => getState(key)?.verdict ?? [])),
       cause: verdict === 'down' ? (failed ?? 'a check failed') : 'its checks pass',
     };

@@ -79,8 +79,8 @@ export class ServiceNotifier {
     if (health.quorum !== 'unknown') {
       this.#notify({ type: 'QUORUM', name: service.name }, health.quorum, describeQuorum(service, health));
     }
-    for (const { name: realserver, verdict, isPresumed, error } of members) {
-      if (verdict === 'unknown' || isPresumed || isKeptByFailOpen(health, realserver)) continue;
+    for (const { name: realserver, verdict, isPresumed, isAway, error } of members) {
+      if (verdict === 'unknown' || isPresumed || isAway || isKeptByFailOpen(health, realserver)) continue;
       const cause = error ?? 'its checks pass';
       this.#notify({ type: 'REALSERVER', name: formatRealserverName(service.name, realserver) }, verdict, cause);
     }

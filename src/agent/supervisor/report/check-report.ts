@@ -12,6 +12,7 @@ import { describeProbe, NO_PROBES, type ProbePlan } from '../../checks/health/pr
 export interface CheckSnapshot {
   readonly plan: ProbePlan;
   readonly getState: (key: string) => ProbeState | undefined;
+  readonly selfDrains?: { has(service: string, realserver: string): boolean };
   /** The current time on the monotonic clock, in ms. */
   readonly nowMs: number;
   /** Converts monotonic ms to epoch ms. */
@@ -58,14 +59,14 @@ function buildRows({ destinations, probes }: ProbePlan): Row[] {
 function buildCheckState(
   { key, identity, state: before }: Row,
   current: ProbeState,
-  { plan, nowMs, toEpochMs }: CheckSnapshot,
+  { plan, selfDrains, nowMs, toEpochMs }: CheckSnapshot,
 ): CheckState {
   const { sinceMs, ranMs, lastError, latencyMs, weight, falls, failures, certificateUntil } = current;
   const since = toEpochMs(sinceMs);
   const ranAt = ranMs === undefined ? null : toEpochMs(ranMs);
   const spec = plan.probes.get(key);
   const role = spec?.check.role;
-  const verdict = role && current.verdict === 'down' ? 'no-role' : current.verdict;
+  const verdict = current.verdict === 'down' ? nameFailure(role, identity, selfDrains) : current.verdict;
   const flaps = spec !== undefined && isFlapping(current, nowMs);
   const isSame =
     before !== undefined &&
@@ -90,6 +91,15 @@ function buildCheckState(
   if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
   if (flaps) state.flapping = describeFlapping(spec.timing, falls);
   return state;
+}
+
+function nameFailure(
+  isRole: boolean | undefined,
+  { service, realserver }: Row['identity'],
+  selfDrains: CheckSnapshot['selfDrains'],
+): CheckState['verdict'] {
+  if (isRole) return 'no-role';
+  return selfDrains?.has(service, realserver) ? 'away' : 'down';
 }
 
 function describeFlapping(timing: CheckTiming, falls: number): CheckState['flapping'] {

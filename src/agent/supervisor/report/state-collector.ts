@@ -43,6 +43,7 @@ export class StateCollector {
     const { report } = vrrpClient;
     const config = stored?.config ?? null;
     const delivered = countDeliveredConnections(table.entries);
+    const { selfDrains } = checks;
     const getState = (key: string) => checks.prober.getState(key);
     const state: AgentState = {
       schema: 1,
@@ -68,7 +69,8 @@ export class StateCollector {
         services: [...this.#table.build(config, desiredServices, table)],
       },
       ...(settings.sync && { sync: settings.sync }),
-      checks: [...this.#checks.build({ plan: checks.prober.plan, getState, nowMs: clock.now(), toEpochMs })],
+      checks: this.#checks.build({ plan: checks.prober.plan, getState, selfDrains, nowMs: clock.now(), toEpochMs }),
+      ...(selfDrains.states.length > 0 && { selfDrains: [...selfDrains.states] }),
       policies: [...checks.policies.states(toEpochMs)],
       ...(waiting.length > 0 && { waiting: [...waiting] }),
       overrides: [...overrides.all],
@@ -147,6 +149,7 @@ export class StateCollector {
       ...(host.some((own) => hasCode(own, 'host.address_missing')) ? [] : peerSync.alarms()),
       ...toAlarms('agent.resync_failed', this.#components.resync.alarms),
       ...roles.alarms,
+      ...this.#components.checks.selfDrains.alarms,
       ...keyRotation.alarms(),
       ...toAlarms('agent.table_error', ipvsController.state.errors),
       ...toAlarms('agent.probe_failed', ipvsController.probePaths.problems),

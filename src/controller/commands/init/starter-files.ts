@@ -26,8 +26,26 @@ const SECTION_COMMENTS: Readonly<Record<string, string>> = {
   services: '`listen` is a VIP and a port. A realserver that fails the checks gets no new connections.',
 };
 
+/** See "Busy director" in docs/measurements.md. A BACKUP takes over after 3.6 intervals. */
+const ADVERT_INTERVAL = '250ms';
+
+const RESTART_KEYS = `# Clients try again while an application restarts, and a realserver drains itself before it shuts down.
+retry_refused: true
+self_drain: true
+
+`;
+
+/** A change of MASTER costs little with services, because the directors sync their connections. */
+function addServiceDefaults(example: string): string {
+  if (!/^services:/m.test(example)) return example;
+  return example
+    .replaceAll(/^( +)vrid: .*\n/gm, `$&$1advert_interval: ${ADVERT_INTERVAL}\n`)
+    .replaceAll(/\{ vrid: \d+,/g, `$& advert_interval: ${ADVERT_INTERVAL},`)
+    .replace(/^services:/m, `${RESTART_KEYS}$&`);
+}
+
 export function renderStarterTopology({ purpose, hostPrefix = 'web' }: Template, example: string): string {
-  const sections = PLACEHOLDERS.reduce((text, [from, to]) => text.replaceAll(from, to), example)
+  const sections = PLACEHOLDERS.reduce((text, [from, to]) => text.replaceAll(from, to), addServiceDefaults(example))
     .replace(/^(#.*\n)*cluster:.*\n/, '')
     .replaceAll(/\bweb(?=\d)/g, hostPrefix)
     .replaceAll(/^\w+(?=:)/gm, (key) => (key in SECTION_COMMENTS ? `# ${SECTION_COMMENTS[key]}\n${key}` : key));

@@ -11,6 +11,8 @@ import {
   type RealserverNetwork,
 } from './desired-host.ts';
 import { hasUnconfinedCommand } from './director-commands.ts';
+import { renderDrainCommand } from './drain-command.ts';
+import { renderDrainAnswerUnit, renderDrainSocket, renderDrainUnit } from './drain-units.ts';
 import { buildFirewallScriptFile, formatRuleRecord, isFirewalldRule } from './firewall-script.ts';
 import { renderFirewallUnit } from './firewall-unit.ts';
 import { OPTIONAL_MODULE_PREFIX, renderModuleOptions, renderModulesFile } from './kernel-modules-file.ts';
@@ -18,6 +20,8 @@ import { createManagedFile, type Digest, MANAGED_PATHS, type ManagedFile, RECORD
 import { listNetworkRecords } from './network-records.ts';
 import { needsRealserverUnit, renderRealserverScript } from './realserver-boot-script.ts';
 import { renderRealserverUnit } from './realserver-unit.ts';
+import { readDrainSettings, readRetrySettings } from './restart-settings.ts';
+import { renderRetryScript, renderRetryUnit } from './retry-script.ts';
 import { needsRouteWatcher, renderRouteWatcherUnit } from './route-watcher.ts';
 import { GRE_DEVICE, IPV6_DEVICE } from './tunnels.ts';
 
@@ -64,7 +68,12 @@ export function buildManagedFiles(
           file(
             MANAGED_PATHS.realserverScript,
             0o755,
-            renderRealserverScript(desired.placed, desired.sysctls, preexisting),
+            renderRealserverScript(
+              desired.placed,
+              desired.sysctls,
+              preexisting,
+              readDrainSettings(desired.restarts) !== undefined,
+            ),
           ),
           file(MANAGED_PATHS.realserverUnit, 0o644, renderRealserverUnit()),
         ]
@@ -72,8 +81,22 @@ export function buildManagedFiles(
     ...(needsRouteWatcher(desired.placed)
       ? [file(MANAGED_PATHS.routeWatcherUnit, 0o644, renderRouteWatcherUnit())]
       : []),
+    ...buildRestartFiles(desired, digest),
     ...(desired.director ? buildDirectorFiles(desired.director, traits, digest) : []),
   ];
+}
+
+function buildRestartFiles({ restarts }: DesiredHost, digest: Digest): ManagedFile[] {
+  const [retry, drain] = [readRetrySettings(restarts), readDrainSettings(restarts)];
+  const files: readonly (readonly [path: string, mode: number, body: string | undefined])[] = [
+    [MANAGED_PATHS.retryScript, 0o755, retry && renderRetryScript(retry, digest)],
+    [MANAGED_PATHS.retryUnit, 0o644, retry && renderRetryUnit()],
+    [MANAGED_PATHS.drainCommand, 0o755, drain && renderDrainCommand(drain)],
+    [MANAGED_PATHS.drainAnswerUnit, 0o644, drain && renderDrainAnswerUnit()],
+    [MANAGED_PATHS.drainSocket, 0o644, drain && renderDrainSocket()],
+    [MANAGED_PATHS.drainUnit, 0o644, drain && renderDrainUnit(drain.timeoutS)],
+  ];
+  return files.flatMap(([path, mode, body]) => (body === undefined ? [] : createManagedFile(path, mode, body, digest)));
 }
 
 function buildDirectorFiles(
@@ -127,7 +150,8 @@ function renderSharesFile(shares: readonly ClusterShare[]): string {
     .join('');
 }
 
-function listShareRecords({ isDirector, placed, sysctls, virtualSysctls, modules, opened }: ClusterShare): string[] {
+function listShareRecords(share: ClusterShare): string[] {
+  const { isDirector, placed, sysctls, virtualSysctls, modules, opened, restarts = [] } = share;
   return [
     ...(isDirector ? ['director'] : []),
     ...listNetworkRecords(placed),
@@ -135,6 +159,7 @@ function listShareRecords({ isDirector, placed, sysctls, virtualSysctls, modules
     ...Object.entries(virtualSysctls).map(([key, value]) => `virtual sysctl ${key} ${value}`),
     ...modules.map(({ name, required }) => `module ${name}${required ? '' : ' optional'}`),
     ...opened.map(formatRuleRecord),
+    ...restarts.map((record) => `restart ${record}`),
   ];
 }
 

@@ -10,6 +10,7 @@ import { joinSysctlLines } from '../../../model/sysctl-conf.ts';
 import { type ClusterIdentity, type DesiredHost, EMPTY_REALSERVER_NETWORK } from './desired-host.ts';
 import { buildDirectorRequirements } from './director-state.ts';
 import { buildRealserverRequirements } from './realserver-state.ts';
+import { listDrainTraffic, listRestartRecords } from './restart-settings.ts';
 
 /** The directors come first, then the managed realservers, each in topology order. */
 export function buildDesiredHosts(config: Config, only?: readonly string[]): DesiredHost[] {
@@ -39,6 +40,8 @@ function buildDesiredHost(config: Config, identity: ClusterIdentity, name: strin
   // to it. Requests that its own IPVS schedules to it are delivered locally.
   const services = director ? listPeerForwardedServices(config, name) : config.services;
   const asRealserver = realserver && buildRealserverRequirements({ ...config, services }, realserver);
+  const restarts = realserver ? listRestartRecords(config, realserver) : [];
+  const questions = realserver ? listDrainTraffic(config, realserver, restarts) : [];
   return {
     host: name,
     cluster: config.cluster,
@@ -47,8 +50,9 @@ function buildDesiredHost(config: Config, identity: ClusterIdentity, name: strin
     modules: [...(asDirector?.modules ?? []), ...(asRealserver?.modules ?? [])],
     sysctls: joinSysctlLines({ ...asRealserver?.sysctls, ...asDirector?.sysctls }),
     placed: asRealserver?.placed ?? EMPTY_REALSERVER_NETWORK,
+    ...(restarts.length > 0 && { restarts }),
     serves: asRealserver?.serves ?? [],
-    inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? [])],
+    inbound: [...(asDirector?.inbound ?? []), ...(asRealserver?.inbound ?? []), ...questions],
     opens: config.firewall === 'manage',
     stillOpen: [],
     onLink: asDirector ? listOnLinkRealservers(config, name) : [],

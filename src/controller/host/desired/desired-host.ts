@@ -25,6 +25,8 @@ export interface DesiredHost {
   /** A dot inside an interface name is written as a slash (sysctl(8)). Single spaces separate a value's words. */
   readonly sysctls: Readonly<Record<string, string>>;
   readonly placed: RealserverNetwork;
+  /** The records of `retry_refused` and `self_drain` (see restart-settings.ts). */
+  readonly restarts?: readonly string[] | undefined;
   /** For each of these VIPs, the realserver needs the VIP itself (DR, TUN) or a route for replies (NAT). */
   readonly serves: readonly ServedListener[];
   /** Traffic that the host's firewall must accept. */
@@ -46,7 +48,7 @@ export interface ClusterIdentity {
 }
 
 /** The settings that one cluster needs on a host. */
-export interface ClusterShare extends Pick<DesiredHost, 'cluster' | 'placed' | 'sysctls' | 'modules'> {
+export interface ClusterShare extends Pick<DesiredHost, 'cluster' | 'placed' | 'sysctls' | 'modules' | 'restarts'> {
   readonly isDirector: boolean;
   readonly virtualSysctls: DesiredDirector['virtualSysctls'];
   readonly opened: readonly FirewallAcceptRule[];

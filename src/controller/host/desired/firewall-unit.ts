@@ -7,7 +7,7 @@ import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
 /** These units load a host's firewall rules, which removes those of lvsctl. */
-const FIREWALL_LOADER_UNITS =
+export const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 
 /**

@@ -29,6 +29,12 @@ export const MANAGED_PATHS = {
   /** The confirmed default gateway of a realserver. The host writes this file itself, so it has no header. */
   hostRoute: '/usr/local/lib/lvsctl/default-route',
   realserverUnit: '/etc/systemd/system/lvs-realserver.service',
+  retryUnit: '/etc/systemd/system/lvs-retry.service',
+  retryScript: '/usr/local/lib/lvsctl/retry',
+  drainUnit: '/etc/systemd/system/lvs-drain.service',
+  drainSocket: '/etc/systemd/system/lvs-draining.socket',
+  drainAnswerUnit: '/etc/systemd/system/lvs-draining@.service',
+  drainCommand: '/usr/local/sbin/lvs-drain',
   agentUnit: '/etc/systemd/system/lvs-agent.service',
   vrrpUnit: '/etc/systemd/system/lvs-vrrp.service',
   unconfinedUnit: '/etc/systemd/system/lvs-unconfined.service',

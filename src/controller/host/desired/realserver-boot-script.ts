@@ -15,6 +15,7 @@ import {
   type ReturnRoute,
   type Tunnels,
 } from './desired-host.ts';
+import { SHUTDOWN_MARK } from './drain-units.ts';
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
 import { renderMarkFunction, renderTranslatesFunction, renderUnmarkFunction } from './reply-marks.ts';
@@ -30,11 +31,13 @@ export function needsRealserverUnit({ vips, tunnel, tunnel6, returnRoute }: Real
 /**
  * Returns the script that configures a realserver at boot.
  * @param preexisting - the VIPs and tunnels in `placed` that existed before lvsctl needed them; `stop` keeps them
+ * @param drainsItself - a shutdown then removes nothing, because systemd may stop the application later
  */
 export function renderRealserverScript(
   placed: RealserverNetwork,
   sysctls: Readonly<Record<string, string>>,
   preexisting: RealserverNetwork = EMPTY_REALSERVER_NETWORK,
+  drainsItself = false,
 ): string {
   const hostWide = placed.returnRoute?.hostWide ? placed.returnRoute : null;
   const isWatched = needsRouteWatcher(placed);
@@ -63,7 +66,7 @@ ${indent(renderStartLines(placed, sysctls))}
 }
 
 stop() {
-${indent(renderStopLines(subtractNetwork(placed, preexisting)))}
+${drainsItself ? `  [ ! -e ${SHUTDOWN_MARK} ] || return 0\n` : ''}${indent(renderStopLines(subtractNetwork(placed, preexisting)))}
 }
 
 ${isWatched ? `${WATCH_FUNCTION}\n` : ''}case \${1:-} in

@@ -22,12 +22,14 @@ export interface RecordedShare {
   readonly virtualSysctls: Readonly<Record<string, string>>;
   readonly modules: readonly { readonly name: string; readonly required: boolean }[];
   readonly opened: readonly RecordedAcceptRule[];
+  readonly restarts?: readonly string[];
 }
 
 export function parseShareRecords(records: readonly string[]): RecordedShare[] {
   const clusters = new Set(selectRecords(records, 'for').flatMap((record) => /^[\w.-]+(?= )/.exec(record)?.[0] ?? []));
   return [...clusters].map((cluster) => {
     const own = selectRecords(records, `for ${cluster}`);
+    const restarts = selectRecords(own, 'restart');
     return {
       cluster,
       isDirector: own.includes('director'),
@@ -36,6 +38,7 @@ export function parseShareRecords(records: readonly string[]): RecordedShare[] {
       virtualSysctls: parseSettings(selectRecords(own, 'virtual sysctl')),
       modules: selectRecords(own, 'module').flatMap(parseModuleRecord),
       opened: parseFirewallRecords(own),
+      ...(restarts.length > 0 && { restarts }),
     };
   });
 }

@@ -36,6 +36,7 @@ import {
   selectRecords,
 } from './parse-applied-settings.ts';
 import { type ReplyMarkFacts, replyMarksFact } from './reply-marks.ts';
+import { type RetryRuleFacts, retryRulesFact } from './retry-rules.ts';
 import { rootProgramsFact, type UnsafePathComponents } from './root-program-permissions.ts';
 import { type AnswerRoute, answerRoutesFact } from './route-lookup.ts';
 import { type RouteFact, routesFact } from './routes.ts';
@@ -71,6 +72,8 @@ export interface HostFacts {
   readonly natTables: readonly NatTable[];
   /** Absent if the host needs no return route. */
   readonly replyMarks?: ReplyMarkFacts;
+  /** Absent if the topology has no `retry_refused` for the host. */
+  readonly retryRules?: RetryRuleFacts;
   readonly connectionTable: ConnectionTableFacts;
   /** The ports of the kernel's FTP helper. Absent if the helper is not loaded. */
   readonly ftpHelperPorts?: readonly number[];
@@ -113,6 +116,7 @@ export interface HostQuery {
   readonly table: number;
   /** Absent if the host needs no return route. */
   readonly replyMarks?: string;
+  readonly retryRules?: string;
   readonly destinations: readonly Address[];
   readonly answers: readonly { readonly vip: Address; readonly client: Address }[];
   readonly ipv6: NetworkQuery['ipv6'];
@@ -155,6 +159,7 @@ export function buildFactSteps(query: HostQuery): Step[] {
     step(routesFact, query),
     ...(query.answers.length > 0 ? [step(answerRoutesFact, query.answers)] : []),
     ...(query.replyMarks ? [step(replyMarksFact, query.replyMarks)] : []),
+    ...(query.retryRules ? [step(retryRulesFact, query.retryRules)] : []),
     step(unitsFact, query.units),
     step(firewallFact, agent ? ['filter', 'nat'] : ['filter']),
     step(firewallSupportFact, { isDirector: agent !== null }),
@@ -203,6 +208,7 @@ export function parseFacts(results: readonly StepResult[], { paths, marks, scrip
     answerRoutes: read(answerRoutesFact),
     natTables,
     ...(printed.has(replyMarksFact.name) && { replyMarks: read(replyMarksFact) }),
+    ...(printed.has(retryRulesFact.name) && { retryRules: read(retryRulesFact) }),
     connectionTable: parseConnectionTable(texts),
     ...parseFtpHelperPorts(texts),
     units: read(unitsFact),

@@ -2,7 +2,17 @@
 import { type Fact, splitNonEmptyLines } from './host-fact-interface.ts';
 
 /** The programs that lvsctl runs on hosts, apart from a shell, coreutils and systemctl. */
-const PROGRAMS = ['ip', 'sysctl', 'modprobe', 'gzip', 'useradd', 'nft', 'iptables', 'iptables-legacy-restore'] as const;
+const PROGRAMS = [
+  'ip',
+  'ss',
+  'sysctl',
+  'modprobe',
+  'gzip',
+  'useradd',
+  'nft',
+  'iptables',
+  'iptables-legacy-restore',
+] as const;
 export type Program = (typeof PROGRAMS)[number];
 
 export interface SystemFacts {

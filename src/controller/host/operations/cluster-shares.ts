@@ -2,6 +2,7 @@
  * Lets several clusters use one host. Each cluster's needs are recorded on the host as its "share". A run replaces only
  * the share of its own cluster, and configures the host for the union of all shares.
  */
+
 import type { Address } from '../../../model/address.ts';
 import { addReturnPorts, mergeNetworks } from '../desired/combine-networks.ts';
 import {
@@ -14,6 +15,7 @@ import {
 } from '../desired/desired-host.ts';
 import { OPTIONAL_MODULE_PREFIX } from '../desired/kernel-modules-file.ts';
 import { MANAGED_PATHS } from '../desired/managed-file.ts';
+import { mergeRestartRecords } from '../desired/restart-settings.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 
@@ -39,12 +41,17 @@ export function omitOtherShares(desired: DesiredHost, facts: HostFacts): HostFac
   return { ...facts, placed: own.placed, opened: own.stillOpen, originals: Object.fromEntries(originals) };
 }
 
+/** Returns the records of `retry_refused` and `self_drain` that the host has for this cluster. */
+export function listOwnRestartRecords(desired: DesiredHost, facts: HostFacts): string[] {
+  return mergeRestartRecords(facts.shares.map((share) => (isOwnShare(share, desired) ? share.restarts : [])));
+}
+
 export function listOtherShares(desired: DesiredHost, facts: HostFacts): ClusterShare[] {
   return listRecordedShares(facts).filter((share) => !isOwnShare(share, desired));
 }
 
 function buildShare(desired: DesiredHost, facts: HostFacts): ClusterShare {
-  const { cluster, director, placed, sysctls, modules } = desired;
+  const { cluster, director, placed, sysctls, modules, restarts } = desired;
   return {
     cluster,
     isDirector: director !== null,
@@ -53,6 +60,7 @@ function buildShare(desired: DesiredHost, facts: HostFacts): ClusterShare {
     virtualSysctls: director?.virtualSysctls ?? {},
     modules,
     opened: listAcceptRules(desired, facts),
+    ...(restarts && { restarts }),
   };
 }
 
@@ -106,13 +114,14 @@ export function listAddresses({ vips, returnRoute }: RealserverNetwork): Address
 
 function mergeShares(
   shares: readonly ClusterShare[],
-): Pick<DesiredHost, 'placed' | 'sysctls' | 'modules' | 'stillOpen'> {
+): Pick<DesiredHost, 'placed' | 'sysctls' | 'modules' | 'stillOpen' | 'restarts'> {
   const networks = shares.map(({ placed }) => placed);
   return {
     placed: { ...networks.reduce(mergeNetworks, EMPTY_REALSERVER_NETWORK), returnRoute: mergeReturnRoutes(networks) },
     sysctls: Object.fromEntries(shares.flatMap(({ sysctls }) => Object.entries(sysctls))),
     modules: mergeModules(shares.flatMap(({ modules }) => modules)),
     stillOpen: shares.flatMap(({ opened }) => opened),
+    restarts: mergeRestartRecords(shares.map(({ restarts }) => restarts)),
   };
 }
 

@@ -33,6 +33,7 @@ import { peerSyncKeyOperation } from './peer-sync-key.ts';
 import { realserverUnitOperation, stopRouteWatcher } from './realserver-systemd-unit.ts';
 import { addVips, removeVips } from './realserver-vips.ts';
 import { addReplyMarks, removeReplyMarks } from './reply-marks.ts';
+import { loadRetryRules, removeRetryRules, restartUnitsOperation } from './restart-support.ts';
 import { restoreSysctls, setSysctls } from './sysctls.ts';
 import { tunnelMssOperation } from './tunnel-mss.ts';
 import { addTunnels, removeTunnels } from './tunnels.ts';
@@ -44,6 +45,7 @@ const OPERATIONS: readonly Operation[] = [
   removeVips,
   removeTunnels,
   removeReplyMarks,
+  removeRetryRules,
   removeReturnRoute,
   hostRouteOperation,
   restoreSysctls,
@@ -61,6 +63,8 @@ const OPERATIONS: readonly Operation[] = [
   addReturnRoute,
   addReplyMarks,
   realserverUnitOperation,
+  loadRetryRules,
+  restartUnitsOperation,
   scriptUserOperation,
   agentReleaseOperation,
   peerSyncKeyOperation,

@@ -14,6 +14,7 @@ interface Distribution {
 
 const PACKAGES: Readonly<Record<Installable, string>> = {
   ip: 'iproute2',
+  ss: 'iproute2',
   sysctl: 'procps',
   modprobe: 'kmod',
   gzip: 'gzip',
@@ -33,6 +34,7 @@ const DISTRIBUTIONS: readonly Distribution[] = [
     // The package of iptables is called iptables in RHEL 8 and iptables-nft in RHEL 9. Both provide this name.
     packages: {
       ip: 'iproute',
+      ss: 'iproute',
       sysctl: 'procps-ng',
       useradd: 'shadow-utils',
       'iptables-legacy-restore': 'iptables-legacy',

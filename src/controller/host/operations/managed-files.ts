@@ -36,7 +36,7 @@ export const managedFilesOperation: Operation = {
       ...differing.map(({ path, mode, content }): Command => ({ kind: 'write', path, mode, content })),
       ...obsolete.flatMap(buildRemoveCommands),
     ];
-    if ([...differing.map(({ path }) => path), ...obsolete].some((path) => path.endsWith('.service'))) {
+    if ([...differing.map(({ path }) => path), ...obsolete].some(isUnit)) {
       commands.push(runCommand('systemctl', 'daemon-reload'));
     }
     return toOperationResult(
@@ -120,9 +120,15 @@ export function hasUnitChanged(
   return differs || (facts.units[unit]?.stale ?? false);
 }
 
+function isUnit(path: string): boolean {
+  return path.endsWith('.service') || path.endsWith('.socket');
+}
+
+/** A template is no unit that can be stopped. */
 function buildRemoveCommands(path: string): Command[] {
   const unit = path.slice(path.lastIndexOf('/') + 1);
-  const disable = path.endsWith('.service') ? [runCommand('systemctl', 'disable', '--now', '--quiet', unit)] : [];
+  const disable =
+    isUnit(path) && !unit.includes('@') ? [runCommand('systemctl', 'disable', '--now', '--quiet', unit)] : [];
   return [...disable, { kind: 'remove', path }];
 }
 

@@ -29,9 +29,7 @@ export function checkPreconditions(
     ...(desired.director?.commands ?? []).flatMap((command) => findCommandProblems(command, facts)),
     ...(desired.director ? checkKernelVersion(desired.director.kernelRequirements, facts.system) : []),
     ...(desired.director ? checkLinkLocalAddresses(desired.director, facts.network) : []),
-    ...(desired.placed.vips.length > 0 || desired.placed.returnRoute || listAcceptRules(desired, facts).length > 0
-      ? checkSystemd(facts)
-      : []),
+    ...(needsUnits(desired, facts) ? checkSystemd(facts) : []),
     ...desired.modules
       .filter(({ name, required }) => required && facts.modules[name] === 'absent')
       .map(({ name }) =>
@@ -145,6 +143,14 @@ function describeUnsupportedMachine(machine: string | null): Finding {
     'host.unsupported',
     `the agent requires x86_64 or aarch64 with glibc, but this host ${what}`,
     `Use a different host as director.`,
+  );
+}
+
+function needsUnits(desired: DesiredHost, facts: HostFacts): boolean {
+  const { placed, restarts = [] } = desired;
+  return (
+    placed.returnRoute !== null ||
+    [placed.vips, restarts, listAcceptRules(desired, facts)].some((own) => own.length > 0)
   );
 }
 

@@ -8,8 +8,9 @@
 import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import { addReturnPorts, mergeNetworks } from '../desired/combine-networks.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
+import { mergeRestartRecords } from '../desired/restart-settings.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
-import { omitOtherShares } from './cluster-shares.ts';
+import { listOwnRestartRecords, omitOtherShares } from './cluster-shares.ts';
 
 /**
  * Returns a realserver's target state for the first phase of `lvsctl apply`, before the directors are updated. New
@@ -17,9 +18,11 @@ import { omitOtherShares } from './cluster-shares.ts';
  */
 export function buildAddOnlyState(desired: DesiredHost, facts: HostFacts): DesiredHost {
   const { placed, opened } = omitOtherShares(desired, facts);
+  const restarts = mergeRestartRecords([desired.restarts, listOwnRestartRecords(desired, facts)]);
   return {
     ...desired,
     stillOpen: opened,
+    ...(restarts.length > 0 && { restarts }),
     sysctls: { ...getObsoleteSysctls(desired, facts), ...desired.sysctls },
     placed: {
       ...mergeNetworks(desired.placed, placed),

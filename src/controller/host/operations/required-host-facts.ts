@@ -5,11 +5,14 @@ import { FORWARDING_SYSCTLS } from '../../../model/firewall/director-faults.ts';
 import { AGENT_PATHS, AGENT_UNIT, SCRIPT_USER, UNCONFINED_UNIT, VRRP_UNIT } from '../desired/agent-units.ts';
 import { BIRD_SUFFIXES, BIRD_UNIT } from '../desired/bird-config.ts';
 import { type DesiredHost, RETURN_TABLE } from '../desired/desired-host.ts';
+import { DRAIN_UNIT } from '../desired/drain-units.ts';
 import { FIREWALL_UNIT } from '../desired/firewall-unit.ts';
 import { HEADER_MARK, MANAGED_PATHS, RECORD_MARK } from '../desired/managed-file.ts';
 import { chooseOffSegmentClient } from '../desired/off-segment-client.ts';
 import { REALSERVER_UNIT } from '../desired/realserver-unit.ts';
 import { renderReplyMarkQuery } from '../desired/reply-marks.ts';
+import { readRetrySettings } from '../desired/restart-settings.ts';
+import { RETRY_QUERY, RETRY_UNIT } from '../desired/retry-script.ts';
 import { ROUTE_WATCHER_UNIT } from '../desired/route-watcher.ts';
 import { GRE_DEVICE, getTunnelOverhead, IPV6_DEVICE } from '../desired/tunnels.ts';
 import type { HostQuery } from '../facts/host-facts.ts';
@@ -74,6 +77,8 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
         REALSERVER_UNIT,
         ROUTE_WATCHER_UNIT,
         FIREWALL_UNIT,
+        RETRY_UNIT,
+        DRAIN_UNIT,
         'firewalld.service',
         ...FIREWALL_LOADERS,
         'systemd-networkd.service',
@@ -90,6 +95,7 @@ export function buildHostQuery(desired: DesiredHost, release: string | null): Ho
     ].slice(0, hasAgent ? undefined : -3),
     table: RETURN_TABLE,
     ...(desired.placed.returnRoute && { replyMarks: renderReplyMarkQuery(getFamily(desired.placed.returnRoute.rip)) }),
+    ...(readRetrySettings(desired.restarts) && { retryRules: RETRY_QUERY }),
     destinations: [...desired.onLink, ...listIpv6Destinations(desired), ...(bgp?.routers ?? [])],
     routingDaemon: { isWanted: bgp !== undefined, header: HEADER_MARK, unit: BIRD_UNIT, suffixes: BIRD_SUFFIXES },
     answers: listAnswerQueries(desired),

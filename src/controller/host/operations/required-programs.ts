@@ -1,11 +1,14 @@
 /** Finds the programs, libraries and firewall modules that an apply or the agent needs but the host lacks. */
+
 import { type Finding, hostFinding } from '../../../model/finding.ts';
 import type { DesiredHost } from '../desired/desired-host.ts';
+import { readDrainSettings } from '../desired/restart-settings.ts';
 import type { HostFacts } from '../facts/host-facts.ts';
 import { listAcceptRules } from './firewall/accept-rules.ts';
 import { findMissingSupport } from './firewall/direct-rule-support.ts';
 import { type Installable, listInstallCommands, listPackages } from './install-commands.ts';
 import { suggestModuleFix } from './kernel-module-packages.ts';
+import { checkRetrySupport } from './restart-support.ts';
 
 const DIRECT_RULE_PURPOSE = 'let firewalld exempt balanced connections from connection tracking';
 
@@ -27,6 +30,7 @@ export function checkPrograms(desired: DesiredHost, facts: HostFacts, release: s
   return [
     ...(missing.length > 0 ? [describeMissing(missing, facts)] : []),
     ...(modules.length > 0 ? [moduleProblem] : []),
+    ...checkRetrySupport(desired, facts),
   ];
 }
 
@@ -51,6 +55,7 @@ function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | nul
   const uploads = director !== null && release !== null && !facts.agent?.releases.includes(release);
   const needs: [isNeeded: boolean, Installable, purpose: string][] = [
     [true, 'ip', 'read and set addresses and routes'],
+    [readDrainSettings(desired.restarts) !== undefined, 'ss', 'count the clients in a self-drain'],
     [Object.keys(sysctls).length > 0, 'sysctl', 'set kernel parameters'],
     [modules.some(({ name }) => facts.modules[name] !== 'loaded'), 'modprobe', 'load kernel modules'],
     [uploads, 'gzip', 'unpack the agent'],

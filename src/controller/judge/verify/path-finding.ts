@@ -67,7 +67,7 @@ export function rateFault(
   const { realservers = [] } = indexServices(config.services).get(service) ?? {};
   const label = getDestinationLabel({ realservers }, destination);
   const isDown = listServiceChecks(state, service).some(
-    (check) => formatDestinationLabel(check) === label && (check.verdict === 'down' || check.verdict === 'no-role'),
+    (check) => formatDestinationLabel(check) === label && ['down', 'no-role', 'away'].includes(check.verdict),
   );
   return areNamed || (!isDrained && !isDown) ? 'failure' : 'warning';
 }

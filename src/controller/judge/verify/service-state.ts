@@ -104,7 +104,8 @@ function verifyHealth(
   const { director, service } = subject;
   const failing = pickOnePerRealserver(checks.filter(isFailing));
   const withoutRole = pickOnePerRealserver(checks.filter(({ verdict }) => verdict === 'no-role'));
-  const isServed = [...weighted].some((name) => !failing.has(name) && !withoutRole.has(name));
+  const away = pickOnePerRealserver(checks.filter(({ verdict }) => verdict === 'away'));
+  const isServed = [...weighted].some((name) => [failing, withoutRole, away].every((own) => !own.has(name)));
   // A check that has passed but has not yet reached `rise` is pending only if nothing else serves the service.
   const pending = pickOnePerRealserver(
     checks.filter((check) => isPending(check) && (!isServed || check.latencyMs === null)),
@@ -123,7 +124,7 @@ function verifyHealth(
       ),
   ];
   if (isServed) return findings;
-  const causes = [...new Map([...withoutRole, ...failing]).values()].map(
+  const causes = [...new Map([...withoutRole, ...away, ...failing]).values()].map(
     (check) => `${check.realserver}${check.role ? ' does not have the role' : ''}: ${describeCause(check)}`,
   );
   const cause =
@@ -188,6 +189,7 @@ function describeFailingCheck(director: string, check: CheckState, hints: readon
  * failed.
  */
 function isPending({ verdict, ranAt, latencyMs, lastError }: CheckState): boolean {
+  if (verdict === 'away') return false;
   if (ranAt === null) return true;
   return verdict === 'down' || verdict === 'no-role' ? lastError === null : verdict !== 'up' || latencyMs === null;
 }

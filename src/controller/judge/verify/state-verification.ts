@@ -19,6 +19,7 @@ import {
 } from '../../../model/status/director-view.ts';
 import { formatStaleDrainAlarm } from '../../../model/status/drain.ts';
 import { formatHoldAlarm } from '../../../model/status/master-role-blocked-alarm.ts';
+import { formatStaleSelfDrainAlarms } from '../../../model/status/self-drains.ts';
 import { formatRunningTrial, getConfirmedConfig } from '../../../model/status/trial.ts';
 import { listAgentAlarms } from './agent-alarms.ts';
 import { verifyAnnouncements } from './announcement-state.ts';
@@ -109,6 +110,7 @@ function verifyDirector(director: string, state: AgentState, views: readonly Dir
   const texts: [FindingCode, readonly string[]][] = [
     ['state.held', holds.flatMap(formatHoldAlarm)],
     ['state.stale_drain', overrides.flatMap((override) => formatStaleDrainAlarm(override, at))],
+    ['state.stale_drain', formatStaleSelfDrainAlarms(state)],
     [
       'state.removal_pending',
       ipvs.leaving.length === 0 ? [] : [`removed realservers are still draining: ${ipvs.leaving.join(', ')}`],

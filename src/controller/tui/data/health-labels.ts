@@ -9,6 +9,7 @@ import type {
 } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
 import { findStandbys, isListed, isSuspect, lacksRole } from '../../../model/status/roles-and-standbys.ts';
+import { findSelfDrain } from '../../../model/status/self-drains.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
 const KEY_SEPARATOR = '\u0000';
@@ -54,12 +55,8 @@ export function getRealserverHealth(
 ): HealthLabel {
   if (state === null || realserver === null) return { word: '', tone: 'plain' };
   const checks = findChecks(state, service, realserver, port);
-  const failed = checks.find(({ verdict }) => verdict === 'down');
-  const down: HealthLabel = { word: `${symbols.fault} down`, tone: 'bad' };
-  const drained = findDrain(state, service, realserver);
-  if (drained !== undefined)
-    return { word: failed ? `${down.word}, drained` : 'drained', tone: failed ? 'bad' : 'attention' };
-  if (failed !== undefined) return down;
+  const absence = describeAbsence(state, service, realserver, checks, symbols);
+  if (absence !== undefined) return absence;
   if (isSuspect(state, service, realserver, port)) return { word: `${symbols.unknown} suspect`, tone: 'attention' };
   if (lacksRole(checks)) return { word: `${symbols.backup} no role`, tone: 'plain', waits: true };
   const turn = describeTurn(findStandbys(state, service), realserver, port, symbols);
@@ -68,6 +65,22 @@ export function getRealserverHealth(
   if (checks.some(({ verdict }) => verdict === 'unknown'))
     return { word: `${symbols.unknown} unknown`, tone: 'attention' };
   return { word: `${symbols.master} up`, tone: 'good' };
+}
+
+/** Labels a realserver that is down or drained. */
+function describeAbsence(
+  state: AgentState,
+  service: string | null,
+  realserver: string,
+  checks: readonly CheckState[],
+  symbols: Symbols,
+): HealthLabel | undefined {
+  const isDrained = findDrain(state, service, realserver) !== undefined;
+  if (checks.some(({ verdict }) => verdict === 'down'))
+    return { word: `${symbols.fault} down${isDrained ? ', drained' : ''}`, tone: 'bad' };
+  if (isDrained) return { word: 'drained', tone: 'attention' };
+  const own = findSelfDrain(state, realserver, service);
+  return own && { word: own.isNeeded ? 'leaving' : 'self-drained', tone: 'attention' };
 }
 
 /** Labels a realserver that waits for its turn, or a standby that serves. */

@@ -13,7 +13,7 @@ import {
 import { defaulted, optional, required } from '../parser/keys.ts';
 import { hostName } from '../parser/network-values.ts';
 import type { Stored } from '../parser/record.ts';
-import { headerName, line, oneOf, scalar, text } from '../parser/scalars.ts';
+import { headerName, integer as integerKey, line, oneOf, scalar, text } from '../parser/scalars.ts';
 import { textsOrSecrets } from '../parser/secrets-and-commands.ts';
 import { createNodeError } from '../parser/yaml-node-tree.ts';
 import { type CheckProblem, checkRecord, defineCheck } from './check-kind.ts';
@@ -117,6 +117,12 @@ const httpKeys = {
     'By default only 2xx statuses pass, because a redirect or an error page does not prove that the requested page works.',
     '[200-204, 301]',
   ).storedAs('status'),
+  draining_status: optional(
+    withSchema(integerKey(200, 599), status),
+    'none',
+    'The HTTP status with which the application asks for a drain. The realserver then gets no new connections, unless the service needs it for its quorum. That is no fault, and neither is a restart after it. This status counts as draining even if `status` includes it.',
+    '410',
+  ).storedIfSet('drainingStatus'),
   md5: optional(
     digest(32),
     'not checked',
@@ -165,7 +171,18 @@ export const httpsCheck = defineCheck({
   findProblem,
 });
 
-function findProblem({ method, md5, sha256, body, notBody }: HttpExpectation): CheckProblem | undefined {
+function findProblem(expected: HttpExpectation & { readonly role?: true }): CheckProblem | undefined {
+  const { method, md5, sha256, body, notBody, status, drainingStatus, role } = expected;
+  if (role && drainingStatus !== undefined)
+    return [
+      'a role check cannot have `draining_status`, because that answer does not tell who has the role',
+      '`draining_status` in an ordinary check',
+    ];
+  if (status.every(([low, high]) => low === drainingStatus && high === drainingStatus))
+    return [
+      `the check could never pass, because its only \`status\` is also its \`draining_status\``,
+      'another `draining_status`, such as 410',
+    ];
   const [key] = Object.entries({ md5, sha256, body, not_body: notBody }).find(([, value]) => value != null) ?? [];
   if (method !== 'HEAD' || key === undefined) return undefined;
   return [`\`${key}\` cannot be checked, because the response to a HEAD request has no body`, 'method: GET'];

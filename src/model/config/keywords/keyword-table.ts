@@ -186,6 +186,7 @@ const HTTP = {
   method: null,
   headers: lacking('headers is not supported; keepalived sends no custom headers'),
   status: 'status_code',
+  draining_status: lacking('draining_status is not supported; keepalived takes this status for a failure'),
   md5: 'digest',
   sha256: lacking('sha256 is not supported; keepalived supports only MD5 digests'),
   body: 'regex',
@@ -283,7 +284,7 @@ export const DIRECTOR_KEYWORDS = section(director, '', {
 
 export const HOST_KEYWORDS = section(realserver, 'real_server', {
   masquerade: lacking('not exported; add a masquerading rule to the firewall of the directors'),
-  ...none('rip', 'weight', 'gateway', 'managed', 'ssh', 'sysctl'),
+  ...none('rip', 'weight', 'gateway', 'managed', 'retry_refused', 'self_drain', 'ssh', 'sysctl'),
 });
 
 export const TOPOLOGY_KEYWORDS = section(topology, '', {
@@ -324,7 +325,8 @@ export const TOPOLOGY_KEYWORDS = section(topology, '', {
   metrics: section(metrics, '', none('port', 'interface', 'textfile')),
   check_defaults: TIMING_KEYWORDS,
   services: SERVICE_KEYWORDS,
-  ...none('include', 'ssh', 'inventory', 'firewall', 'groups', 'external_vips', 'dns'),
+  self_drain: lacking('keepalived does not ask the realservers whether they drain themselves'),
+  ...none('retry_refused', 'include', 'ssh', 'inventory', 'firewall', 'groups', 'external_vips', 'dns'),
 });
 
 export const CHECKERS: ReadonlyMap<string, KindName> = new Map(

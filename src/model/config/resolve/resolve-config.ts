@@ -7,6 +7,7 @@ import type { AlertsConfig, Config, DirectorConfig, RealserverConfig, SshConfig 
 import { resolveFilePath } from '../file-path.ts';
 import { smtp, webhook } from '../schema/alerts.ts';
 import { director, realserver } from '../schema/hosts.ts';
+import { selfDrainSettings } from '../schema/self-drain.ts';
 import { type RawTopology, topology } from '../schema/topology.ts';
 import { script } from '../schema/track-script.ts';
 import { syncGroup } from '../schema/vrrp-instance.ts';
@@ -34,6 +35,7 @@ export function resolveConfig(given: ResolveContext): Config {
     directors: resolveDirectors(context),
     realservers: resolveRealservers(context),
     ...(rawTopology.bgp && { bgp: resolveBgp(rawTopology.bgp, context) }),
+    ...(rawTopology.self_drain && { selfDrain: selfDrainSettings.store(rawTopology.self_drain) }),
     scripts: rawTopology.scripts.map(([name, raw]) => ({ name, ...script.store(raw) })),
     instances: resolveInstances(context),
     syncGroups: rawTopology.sync_groups.map(([name, raw]) => ({ name, ...syncGroup.store(raw) })),

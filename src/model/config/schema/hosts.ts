@@ -162,6 +162,20 @@ export const realserver = record('a realserver', {
     'Realservers are managed by default, because a missing VIP or ARP setting makes clients fail.',
     'false',
   ),
+  retry_refused: defaulted(
+    flag,
+    'true',
+    'With `false`, the top-level `retry_refused` does not apply to this realserver.',
+    'By default the top-level key applies to every managed realserver.',
+    'false',
+  ).storedIfSet('retryRefused'),
+  self_drain: defaulted(
+    flag,
+    'true',
+    'With `false`, the top-level `self_drain` does not apply to this realserver.',
+    'By default the top-level key applies to every managed realserver.',
+    'false',
+  ).storedIfSet('selfDrain'),
   ssh: optional(
     sshOrFalse,
     'the top-level `ssh` settings',

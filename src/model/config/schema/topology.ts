@@ -7,12 +7,13 @@ import { list, named, type Parsed } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
 import { hostAddress } from '../parser/network-values.ts';
 import { asStored, record } from '../parser/record.ts';
-import { name, oneOf, text } from '../parser/scalars.ts';
+import { flag, name, oneOf, text } from '../parser/scalars.ts';
 import { alerts } from './alerts.ts';
 import { bgp } from './bgp.ts';
 import { dns, ipvs, metrics, sync } from './cluster-settings.ts';
 import { director, groups, realserver, sshDefaults } from './hosts.ts';
 import { EXTENSION_KEY, includeField } from './include.ts';
+import { selfDrain } from './self-drain.ts';
 import { script } from './track-script.ts';
 import { service } from './virtual-service.ts';
 import { instance, syncGroup } from './vrrp-instance.ts';
@@ -129,6 +130,20 @@ export const topology = record(
       'The default timing for all health checks. Each check can override these values.',
       'This section is optional, because each of its keys has its own default.',
       '{ interval: 10s, timeout: 1s }',
+    ),
+    retry_refused: defaulted(
+      flag,
+      'false',
+      'Whether a realserver whose port has just closed makes TCP clients try again, instead of refusing them. A firewall rule on each managed realserver drops the refusals for a few seconds. The client repeats its SYN after one second, and reaches another realserver or the restarted process. The directors still see the refusals. The key has no effect in services with `source_nat`.',
+      'It is off by default, because it adds a firewall rule to the realservers. `lvsctl init` turns it on.',
+      'true',
+    ).storedIfSet('retryRefused'),
+    self_drain: optional(
+      selfDrain,
+      'false',
+      'Whether each managed realserver drains itself before it shuts down, and gets the command `lvs-drain` for deploys. The directors ask each realserver once a second on TCP port 302, which is open only during such a drain.',
+      '{ timeout: 5m }',
+      'It is off by default, because it delays the shutdown of the realservers. `lvsctl init` turns it on.',
     ),
     dns: defaulted(
       dns,

@@ -13,6 +13,7 @@ import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
 import { REALSERVER_RULES } from './realserver-rules.ts';
+import { RESTART_RULES } from './restart-rules.ts';
 import { ROLE_AND_STANDBY_RULES } from './role-and-standby-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { SCHEDULER_RULES } from './scheduler-rules.ts';
@@ -42,6 +43,7 @@ const RULES: readonly Rule[] = [
   ...FAMILY_RULES,
   ...SCHEDULER_RULES,
   ...WEIGHT_CHANGE_RULES,
+  ...RESTART_RULES,
   ...REALSERVER_RULES,
   ...LOCAL_REALSERVER_RULES,
   ...TUNNEL_RULES,

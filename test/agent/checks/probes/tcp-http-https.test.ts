@@ -97,6 +97,16 @@ describe('tcp', () => {
 });
 
 describe('http', () => {
+  it('reports the draining status as no failure, whatever the body says', async () => {
+    const check = buildCheck({ kind: 'http', drainingStatus: 410, body: '^web1' });
+    const draining = await servers.serve(answering('HTTP/1.1 410 Gone\r\nContent-Length: 3\r\n\r\nbye'));
+    expect(await runProbe(check, draining)).toMatchObject({ ok: true, isDraining: true });
+    expect(await runProbe(check, await servers.serve(answering(OK)))).toEqual({
+      ok: true,
+      latencyMs: expect.any(Number),
+    });
+  });
+
   const md5 = createHash('md5').update('web1\n').digest('hex');
   const sha256 = createHash('sha256').update('web1\n').digest('hex');
   const chunked = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nweb\r\n2;x=y\r\n1\n\r\n0\r\n\r\n';

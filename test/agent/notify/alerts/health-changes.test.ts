@@ -16,18 +16,22 @@ const plan = {
   probes: new Map(),
 } as unknown as ProbePlan;
 
-const snapshot = (a: HealthStatus, b: HealthStatus, c: HealthStatus) => {
+const snapshot = (a: HealthStatus, b: HealthStatus, c: HealthStatus, draining: string[] = []) => {
   const verdicts: Record<string, HealthStatus> = { a, b, c };
-  return buildHealthSnapshot(plan, (key) => ({
-    verdict: verdicts[key]!,
-    lastError: verdicts[key] === 'down' ? `${key} is refused` : null,
-    sinceMs: 0,
-    contraryResults: 0,
-    nextMs: 0,
-    latencyMs: null,
-    falls: 0,
-    weight: null,
-  }));
+  return buildHealthSnapshot(
+    plan,
+    (key) => ({
+      verdict: verdicts[key]!,
+      lastError: verdicts[key] === 'down' ? `${key} is refused` : null,
+      sinceMs: 0,
+      contraryResults: 0,
+      nextMs: 0,
+      latencyMs: null,
+      falls: 0,
+      weight: null,
+    }),
+    (_service, realserver) => draining.includes(realserver),
+  );
 };
 const describeChanges = (before: ReturnType<typeof snapshot>, after: ReturnType<typeof snapshot>) =>
   findHealthChanges(before, keepKnownHealth(before, after)).map(
@@ -48,6 +52,13 @@ describe('health changes between two snapshots', () => {
       snapshot('up', 'up', 'up'),
       snapshot('up', 'down', 'up'),
       ['web1: up → down, b is refused'],
+    ],
+    ['a self-drain is not a change', snapshot('up', 'up', 'up'), snapshot('down', 'up', 'up', ['web1']), []],
+    [
+      'self-drains that leave no realserver take the service down',
+      snapshot('up', 'up', 'up'),
+      snapshot('down', 'up', 'down', ['web1', 'web2']),
+      ['all: up → down, none of its realservers is up'],
     ],
     ['a second failing check is not a change', snapshot('up', 'down', 'up'), snapshot('down', 'down', 'up'), []],
     [

@@ -25,9 +25,9 @@ directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
 relservers: { web1: { rip: 10.0.0.2 } }
 vrpp: { public: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, realservers: [web1] } }
-#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'directors'?)
-#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'realservers'?)
-#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, dns, services; did you mean 'vrrp'?)
+#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'directors'?)
+#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'realservers'?)
+#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'vrrp'?)
 --- # invalid numbers
 cluster: 5
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, ssh: { port: 70000 } } }
@@ -148,7 +148,7 @@ services:
 #! 11:9: services.a.checks[2]: the check has more than one kind: http and https (expected a separate check for each kind)
 #! 13:17: services.a.checks[3].http: 'a' is not valid here (expected a path such as /healthz)
 #! 13:28: services.a.checks[3].status: 700 is not valid here (expected an HTTP status such as 200 or a range such as 200-204, from 100 to 599)
-#! 14:21: services.a.checks[4].statsu: unknown key 'statsu' (expected one of http, host, method, headers, status, md5, sha256, body, not_body, interval, timeout, retries, retry_delay, rise, flap_damping, suspect, warmup, port, connect, from, mark, via, role; did you mean 'status'?)
+#! 14:21: services.a.checks[4].statsu: unknown key 'statsu' (expected one of http, host, method, headers, status, draining_status, md5, sha256, body, not_body, interval, timeout, retries, retry_delay, rise, flap_damping, suspect, warmup, port, connect, from, mark, via, role; did you mean 'status'?)
 #! 15:16: services.a.checks[5].tcp: 0 is not valid here (expected a port from 1 to 65535, or true)
 #! 16:9: services.a.checks[6]: the check has no kind: none of its keys (status) is a kind of check (expected a check: { KIND: argument, … }, where KIND is one of tcp, http, https, smtp, dns, udp, ping, script, file; or just one of the words tcp, ping, smtp; for example, `checks: [{ http: /healthz }]`)
 #! 17:27: services.a.checks[7].body: '(' is not a valid regular expression: Invalid regular expression: /(/: Unterminated group (expected a regular expression)

@@ -70,8 +70,8 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
 realservers:
   web1: &web { rip: 10.0.0.2, wait: 5 }
   web2: { <<: *web, rip: 10.0.0.3 }
-#! 4:31: realservers.web1.wait: unknown key 'wait' (expected one of rip, weight, gateway, masquerade, managed, ssh, sysctl)
-#! 4:31: realservers.web2.wait: unknown key 'wait' (expected one of rip, weight, gateway, masquerade, managed, ssh, sysctl)
+#! 4:31: realservers.web1.wait: unknown key 'wait' (expected one of rip, weight, gateway, masquerade, managed, retry_refused, self_drain, ssh, sysctl)
+#! 4:31: realservers.web2.wait: unknown key 'wait' (expected one of rip, weight, gateway, masquerade, managed, retry_refused, self_drain, ssh, sysctl)
 --- # a merge key whose value is not a mapping
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
