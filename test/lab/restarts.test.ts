@@ -47,6 +47,7 @@ function deployAll(services, gateway, more = {}) {
       inside: toInstance(53, [gateway], { interface: 'eth2' }),
     },
     sync_groups: { all: ['four', 'six', 'inside'] },
+    ipvs: { timeouts: { tcp_fin: '10s' } },
     check_defaults: { interval: '1s', suspect: true },
     retry_refused: true,
     self_drain: true,
@@ -116,6 +117,11 @@ describe('a cluster with the settings of init', () => {
     },
   );
 
+  it('reboots a realserver with maintain', LONG, async () => {
+    const args = ['maintain', 'web2', '--run', 'systemctl reboot', '--min-healthy', '3s', '--yes'];
+    await withoutFailedRequests(lab(), [URL], () => expectExit(0, ...args));
+  });
+
   it('keeps its quorum while all realservers reboot in the same second', LONG, async () => {
     printEventsOnFailure();
     const startedMs = Date.now();
@@ -149,6 +155,8 @@ describe('a cluster with the settings of init', () => {
       await sh(lab(), 'web3', 'lvs-drain start && [ "$(lvs-drain status)" = drained ] && systemctl stop nginx');
       await eventually(readState, ({ checks }) => checks.some(({ verdict }) => verdict === 'away'));
       expect((await expectExit(0, 'status')).output).toContain('web3 began to drain itself');
+      expect((await expectExit(0, 'undrain', 'web3')).output).toContain('run lvs-drain end on web3');
+      expect((await cli('doctor')).output).toContain('web3 has drained itself');
       await expectExit(0, 'drain', 'web3');
       await sh(lab(), 'web3', 'systemctl start nginx && lvs-drain end');
       const state = await eventually(readState, ({ selfDrains }) => selfDrains === undefined);

@@ -17,6 +17,14 @@ export function findSelfDrain(
   return selfDrains?.find((own) => own.realserver === realserver && own.service === service);
 }
 
+/** Says how a self-drain ends, because lvsctl cannot end it. */
+export function explainSelfDrainEnd({ realserver, reason }: SelfDrainState): string {
+  if (reason === 'command') return `run lvs-drain end on ${realserver}`;
+  return reason === 'status'
+    ? `make the application on ${realserver} stop answering with the draining_status`
+    : `wait until ${realserver} has booted and passes its checks`;
+}
+
 export function formatSelfDrainNotes({ selfDrains = [] }: AgentState): string[] {
   const groups = Map.groupBy(selfDrains, ({ realserver, reason, isNeeded }) => `${realserver} ${reason} ${isNeeded}`);
   return [...groups.values()].flatMap(([first, ...others]) => {
@@ -33,7 +41,7 @@ export function formatSelfDrainNotes({ selfDrains = [] }: AgentState): string[] 
 export function formatStaleSelfDrainAlarms({ selfDrains = [], at }: AgentState): string[] {
   return selfDrains
     .filter(({ since }) => at - since >= STALE_DRAIN_MS)
-    .map((own) => `${describeStart(own)}; only ${own.realserver} can end that drain`);
+    .map((own) => `${describeStart(own)}; to end that drain, ${explainSelfDrainEnd(own)}`);
 }
 
 function describeStart({ realserver, reason, since }: SelfDrainState): string {

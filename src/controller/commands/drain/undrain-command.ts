@@ -1,6 +1,8 @@
 /** `lvsctl undrain`: restores the weight of drained realservers on every director. */
 
 import { Command } from 'commander';
+import type { AgentState } from '../../../model/status/agent-state.ts';
+import { explainSelfDrainEnd } from '../../../model/status/self-drains.ts';
 import type { ClusterOptions } from '../../load/load-cluster.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import { EXIT } from '../../output/exit-code.ts';
@@ -64,13 +66,18 @@ async function run(names: readonly string[], options: UndrainCommandOptions): Pr
       const result = await undrain({ targets: drained, also, services, directors: agents });
       const failures = [...absent, ...result.failures];
       for (const realserver of result.realservers) printUndrainResult(output, realserver);
-      for (const { realserver } of idle)
-        output.text(`${realserver} is not drained${absent.length > 0 ? ' on the directors that responded' : ''}`);
+      for (const { realserver } of idle) output.text(describeIdle(realserver, states, absent.length > 0));
       for (const warning of result.warnings) output.warn(warning);
       const document = buildUndrainDocument(config.cluster, states, { ...result, failures }, idle);
       return finishCommand(output, listDirectorProblems(failures, states, 'undrain'), document);
     },
   );
+}
+
+function describeIdle(realserver: string, states: readonly AgentState[], isPartial: boolean): string {
+  const own = states.flatMap(({ selfDrains = [] }) => selfDrains).find((drain) => drain.realserver === realserver);
+  if (own) return `${realserver} drains itself, which lvsctl cannot end; ${explainSelfDrainEnd(own)}`;
+  return `${realserver} is not drained${isPartial ? ' on the directors that responded' : ''}`;
 }
 
 function createFullyDrainedFailure(realservers: readonly string[]): Failure {

@@ -2,6 +2,7 @@
 
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
+import { explainSelfDrainEnd, SELF_DRAIN_REASONS } from '../../../model/status/self-drains.ts';
 import type { ClusterEvidence } from './diagnostic-data.ts';
 
 const MAX_NAMED_BLOCKS = 5;
@@ -34,6 +35,16 @@ export function diagnoseDrains({ config, hosts }: ClusterEvidence): Finding[] {
       ]);
     }),
   );
+}
+
+export function diagnoseSelfDrains({ hosts }: ClusterEvidence): Finding[] {
+  const drains = hosts.flatMap(({ read }) => read?.facts.agent?.state?.selfDrains ?? []);
+  return [...new Map(drains.map((own) => [`${own.service} ${own.realserver}`, own])).values()].map((drain) => {
+    const { service, realserver, reason, isNeeded } = drain;
+    const evidence = `drained by ${realserver} ${SELF_DRAIN_REASONS[reason] ?? `(${reason})`}`;
+    const message = `${realserver} ${isNeeded ? 'wants to drain itself, but is still needed' : 'has drained itself and gets no new connections'}`;
+    return createFinding('state.drained', { service, realserver, evidence }, message, [explainSelfDrainEnd(drain)]);
+  });
 }
 
 /** A failure is only a warning, because the controller may have no route to the VIP, or a firewall on its way. */

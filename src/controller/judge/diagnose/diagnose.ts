@@ -7,7 +7,7 @@ import { grade, hasCode } from '../../../model/finding.ts';
 import { FINDINGS, type FindingCode, STEPS } from '../../../model/finding-table.ts';
 import { formatMerged, type MergedFinding, mergeFindings } from '../verify/merge-findings.ts';
 import { diagnoseApplications } from './application-rules.ts';
-import { diagnoseBlocks, diagnoseDrains, diagnoseListenerProbes } from './client-rules.ts';
+import { diagnoseBlocks, diagnoseDrains, diagnoseListenerProbes, diagnoseSelfDrains } from './client-rules.ts';
 import type { ClusterEvidence } from './diagnostic-data.ts';
 import {
   diagnoseAddressConflicts,
@@ -42,6 +42,7 @@ const RULES = [
   diagnoseAgents,
   diagnoseBlocks,
   diagnoseDrains,
+  diagnoseSelfDrains,
   diagnosePlans,
   diagnoseVitals,
   diagnoseListenerProbes,

@@ -10,6 +10,7 @@ import type { FindingCode } from '../../../model/finding-table.ts';
 import { listFirst } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
+import { findSelfDrain } from '../../../model/status/self-drains.ts';
 import type { RealserverVip } from '../../host/desired/desired-host.ts';
 import type { HostAddress } from '../../host/facts/network.ts';
 import type { HostReader } from './path-host-reader.ts';
@@ -63,7 +64,10 @@ export function rateFault(
   const { name, weight } = destination;
   const overrides = state.overrides.filter((override) => override.realserver === name);
   const override = overrides.find((own) => own.service === service) ?? overrides.find((own) => own.service === null);
-  const isDrained = findActiveDrain(state, name, service) !== undefined || (override?.weight ?? weight) === 0;
+  const isDrained =
+    findActiveDrain(state, name, service) !== undefined ||
+    findSelfDrain(state, name, service)?.isNeeded === false ||
+    (override?.weight ?? weight) === 0;
   const { realservers = [] } = indexServices(config.services).get(service) ?? {};
   const label = getDestinationLabel({ realservers }, destination);
   const isDown = listServiceChecks(state, service).some(
