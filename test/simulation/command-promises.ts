@@ -1,7 +1,7 @@
 /** Checks promises 12 to 16 of docs/failures.md, about commands and self-drains. It judges from the clients and the hosts. */
 import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
-import { OWNER } from './orders.ts';
+import { findName, OWNER } from './orders.ts';
 
 /** With `--max-fail=1` and `--undo`, `maintain` may run into four health timeouts of 5 minutes each. */
 const LONGEST_RUN_MS = 1_500_000;
@@ -174,7 +174,9 @@ export class CommandPromises {
     const isUnreported = (pattern) => exitCode === EXIT.success || !new RegExp(pattern).test(output);
     // A run that succeeds has returned its own hosts. It may only name others, and those that someone else has drained.
     const [drained] = this.#listDrains(lvsctl).filter((name) => {
-      const hint = new RegExp(`lvsctl undrain ${name}\\b`);
+      // Another operator may have renamed the host since this run lost its lock.
+      const isSame = ([, host]) => this.#cluster.directors.some((own) => findName(own, host.name) === name);
+      const hint = new RegExp(`lvsctl undrain (${name}|${lvsctl.hosts.find(isSame)?.[0] ?? name})\\b`);
       const isTakenOver = this.#listOverrides().some((own) => own.realserver === name && own.owner === OWNER);
       return lvsctl.hosts.some(([own]) => own === name) && !isTakenOver ? isUnreported(hint) : !hint.test(output);
     });

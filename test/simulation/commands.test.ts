@@ -176,6 +176,12 @@ describe('maintain', () => {
     expect(runs[0].output).toMatch(/lb1: failed after .* the checks of service \w+ fail here, but pass on lb/);
   });
 
+  it('returns the repaired directors when none announces any more', async () => {
+    const settings = { kind: 'bgp', withdraws: true, hasFastChecks: true, hasProxy: true, hasServices: false };
+    const { ends } = await play(settings, { type: 'maintain', machines: ['directors'], flaw: 'crashes', lifeS: 50 });
+    expect(ends).toEqual(['maintain 3', 'maintain 0']);
+  });
+
   it('returns a host that has the same check twice', async () => {
     const edits = [({ services }) => Object.assign(services.web, { checks: [{ tcp: 80 }, { tcp: 80 }] })];
     expect((await play({ edits }, { type: 'maintain', machines: ['web1'] })).ends).toEqual(['maintain 0']);

@@ -1,6 +1,6 @@
 /** Uses the cluster verification to decide whether a host may return to service after maintenance. */
 
-import type { Finding, VerificationReport } from '../../../model/finding.ts';
+import { type Finding, hasCode, type VerificationReport } from '../../../model/finding.ts';
 import { surveyCluster } from '../../judge/diagnose/examine-directors.ts';
 import { formatMerged, mergeFindings } from '../../judge/verify/merge-findings.ts';
 import { isUnanswered } from '../../judge/verify/verdict.ts';
@@ -49,9 +49,12 @@ export async function verifyDrainedRealserver(
   return findings.filter((finding) => finding.severity !== 'failure' || finding.realserver === realserver);
 }
 
-/** A service failure that another director has too is left out, because this one is not its cause. */
+/**
+ * A service failure that another director has too is left out, because this one is not its cause. So is a VIP that no
+ * director announces, which the return of this one would repair.
+ */
 export function findOwnFailures(findings: readonly Finding[], director: string): Finding[] {
-  const failures = findings.filter(hasNotPassed);
+  const failures = findings.filter((finding) => hasNotPassed(finding) && !hasCode(finding, 'state.not_announced'));
   const isShared = ({ code, service, realserver }: Finding): boolean =>
     service !== null &&
     failures.some(
