@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { powerOff, powerOn } from '../../vm-lab/faults.ts';
+import { powerOff, powerOn, reboot } from '../../vm-lab/faults.ts';
 import { getMacAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
@@ -15,6 +15,7 @@ import { eventually } from '../wait.ts';
 import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
+import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'two-nodes-'));
@@ -33,6 +34,7 @@ function writeTopology(name: string, text: string): string {
 const example = readWithDefaultTiming('two-nodes');
 const PLAIN = writeTopology('plain', example);
 const MASTER_ONLY = writeTopology('master-only', `${example}    only_when_master: true\n`);
+const RESTARTING = writeTopology('restarting', `${example}\nretry_refused: true\nself_drain: true`);
 const MIXED = writeTopology(
   'mixed',
   `cluster: shop
@@ -181,6 +183,22 @@ describe('other kinds of service on directors that are also realservers', { time
     await succeed('apply', MASTER_ONLY, '--yes');
     await expectServed(EVEN);
     await succeed('failover', '--to', (await findRoles()).backup, '-t', MASTER_ONLY);
+    await expectServed(EVEN);
+    await expectNoLoop();
+  });
+
+  it('lose no request while the MASTER restarts its application and reboots by itself', async () => {
+    await succeed('apply', RESTARTING, '--yes');
+    const { master } = await findRoles();
+    await withoutFailedRequests(lab(), [URL], async () => {
+      await sh(lab(), master, 'nginx -s quit; sleep 1; systemctl restart nginx');
+      await reboot(lab(), master);
+      await eventually(
+        () => lvsctl(lab(), ['status', RESTARTING]),
+        ({ exitCode, stdout }) => exitCode === 0 && !stdout.includes('drain itself'),
+        90_000,
+      );
+    });
     await expectServed(EVEN);
     await expectNoLoop();
   });
