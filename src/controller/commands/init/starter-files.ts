@@ -29,19 +29,16 @@ const SECTION_COMMENTS: Readonly<Record<string, string>> = {
 /** See "Busy director" in docs/measurements.md. A BACKUP takes over after 3.6 intervals. */
 const ADVERT_INTERVAL = '250ms';
 
-const RESTART_KEYS = `# Clients try again while an application restarts, and a realserver drains itself before it shuts down.
-retry_refused: true
-self_drain: true
+const RETRY_KEY = '# Clients try again while an application restarts.\nretry_refused: true\n\n';
+const DRAIN_KEY = '# A realserver drains itself before it shuts down.\nself_drain: true\n\n';
 
-`;
-
-/** A change of MASTER costs little with services, because the directors sync their connections. */
+/** `retry_refused` has no effect with source NAT. */
 function addServiceDefaults(example: string): string {
   if (!/^services:/m.test(example)) return example;
   return example
     .replaceAll(/^( +)vrid: .*\n/gm, `$&$1advert_interval: ${ADVERT_INTERVAL}\n`)
     .replaceAll(/\{ vrid: \d+,/g, `$& advert_interval: ${ADVERT_INTERVAL},`)
-    .replace(/^services:/m, `${RESTART_KEYS}$&`);
+    .replace(/^services:/m, `${example.includes('source_nat:') ? '' : RETRY_KEY}${DRAIN_KEY}$&`);
 }
 
 export function renderStarterTopology({ purpose, hostPrefix = 'web' }: Template, example: string): string {
