@@ -288,7 +288,10 @@ export class Promises {
     return this.#hasFailed(own, vip) || emptyMs > 3_000;
   }
 
-  /** Whether the proxy, or all realservers of a service, have refused the director for the detection time. A pause stops the checks. */
+  /**
+   * Whether the proxy, or all realservers of a service, have refused the director for the detection time. A pause stops
+   * the checks. The time starts again with a new primary, whose other checks may only just have begun to fail.
+   */
   #hasFailed(own, vip) {
     const isDead = ({ config, members }) =>
       !config.onlyWhenMaster && !members.some((member) => this.#cluster.passes(own, member));
@@ -300,7 +303,8 @@ export class Promises {
       (cause) =>
         causes[cause] &&
         own.processes.supervisor?.state !== 'paused' &&
-        this.lasts(`${own.name} fails ${vip} ${cause}`) > this.bounds.knowMs,
+        this.lasts(`${own.name} fails ${vip} ${cause} ${cause === 'proxy' || this.#cluster.primary}`) >
+          this.bounds.knowMs,
     );
     return lasting.length > 0;
   }
