@@ -23,6 +23,7 @@ export const UNMODELLED = [
     'Its secret is resolved by the controller, which is not simulated.',
   ],
   [/(^|\.)retry_refused$/, 'The network has no packets of clients.'],
+  [/sorry\.checks\.draining_status$/, 'It is never valid.'],
   [/^alerts$/, 'The site has no mail server and no webhook.'],
   [/checks\.(connect|from)$/, 'A simulated probe always goes from the director to the realserver.'],
   [

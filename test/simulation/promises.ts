@@ -290,21 +290,22 @@ export class Promises {
 
   /**
    * Whether the proxy, or all realservers of a service, have refused the director for the detection time. A pause stops
-   * the checks. The time starts again with a new primary, whose other checks may only just have begun to fail.
+   * the checks. For a service with a role, the time starts again with a new primary, which may only just have failed.
    */
   #hasFailed(own, vip) {
     const isDead = ({ config, members }) =>
       !config.onlyWhenMaster && !members.some((member) => this.#cluster.passes(own, member));
+    const dead = own.listServices(vip).filter(isDead);
+    const primary = dead.every(({ members }) => members.some(({ hasRole }) => hasRole)) && this.#cluster.primary;
     const causes = {
-      realservers: own.listServices(vip).some(isDead),
+      realservers: dead.length > 0,
       proxy: this.#cluster.getProxyState(own) !== 'up',
     };
     const lasting = Object.keys(causes).filter(
       (cause) =>
         causes[cause] &&
         own.processes.supervisor?.state !== 'paused' &&
-        this.lasts(`${own.name} fails ${vip} ${cause} ${cause === 'proxy' || this.#cluster.primary}`) >
-          this.bounds.knowMs,
+        this.lasts(`${own.name} fails ${vip} ${cause} ${cause === 'realservers' && primary}`) > this.bounds.knowMs,
     );
     return lasting.length > 0;
   }

@@ -44,7 +44,7 @@ function toKey({ service, address }: Membership, isStatus: boolean): string {
 const groupByAddress = memoize(({ realservers }: ServiceConfig) => Map.groupBy(realservers, ({ address }) => address));
 
 export class SelfDrains {
-  /** It is a new list after each change. */
+  /** The list is replaced after each change, so callers can compare it by identity. */
   states: readonly SelfDrainState[] = [];
   readonly #options: SelfDrainsOptions;
   readonly #store: SelfDrainStore;
@@ -53,7 +53,7 @@ export class SelfDrains {
   /** The drains that have begun since the last update. */
   readonly #fresh = new Set<string>();
   #config: Config | null = null;
-  /** The names and the labels of the draining realservers, each after its service. */
+  /** `SERVICE NAME` and `SERVICE NAME:PORT` for each draining realserver. */
   #names: ReadonlySet<string> = new Set();
   #merged: { readonly inputs: readonly unknown[]; readonly list: readonly Override[] } = { inputs: [], list: [] };
 
@@ -96,7 +96,7 @@ export class SelfDrains {
     return this.#names.size > 0 && this.#names.has(`${service} ${realserver}`);
   }
 
-  /** Returns the operators' overrides, after a drain for each realserver that is not needed. */
+  /** Returns a drain for each released realserver, followed by the operators' overrides. The first match counts. */
   get overrides(): readonly Override[] {
     const [own, { states }] = [this.#options.overrides(), this];
     if (states.length === 0) return own;

@@ -7,17 +7,23 @@ import { MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
 export const FIREWALL_UNIT = 'lvs-firewall.service';
 
 /** These units load a host's firewall rules, which removes those of lvsctl. */
-export const FIREWALL_LOADER_UNITS =
+const FIREWALL_LOADER_UNITS =
   'nftables.service netfilter-persistent.service iptables.service ip6tables.service ufw.service firewalld.service';
 
-/**
- * Renders lvsctl's firewall unit. It restarts or reloads whenever one of {@link FIREWALL_LOADER_UNITS} does
- * (systemd.unit(5)). Stopping one of those units also stops lvsctl's unit. They are therefore listed in WantedBy, so
- * that starting them starts lvsctl's unit again.
- */
 export function renderFirewallUnit(): string {
+  return renderRulesUnit('LVS: firewall rules for cluster traffic', MANAGED_PATHS.firewallScript, 'removed');
+}
+
+/**
+ * Renders a unit whose script loads firewall rules. It restarts or reloads whenever one of {@link FIREWALL_LOADER_UNITS}
+ * does (systemd.unit(5)). Stopping one of those units also stops this one. They are therefore listed in WantedBy, so
+ * that starting them starts it again.
+ * @param onStop - what happens to the rules when the unit stops
+ */
+export function renderRulesUnit(description: string, script: string, onStop: 'removed' | 'kept'): string {
+  const command = toUnitCommand(script);
   return `[Unit]
-Description=LVS: firewall rules for cluster traffic
+Description=${description}
 After=local-fs.target ${FIREWALL_LOADER_UNITS}
 PartOf=${FIREWALL_LOADER_UNITS}
 ReloadPropagatedFrom=${FIREWALL_LOADER_UNITS}
@@ -25,10 +31,9 @@ ReloadPropagatedFrom=${FIREWALL_LOADER_UNITS}
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=${toUnitCommand(MANAGED_PATHS.firewallScript)} start
-ExecReload=${toUnitCommand(MANAGED_PATHS.firewallScript)} start
-ExecStop=${toUnitCommand(MANAGED_PATHS.firewallScript)} stop
-
+ExecStart=${command} start
+ExecReload=${command} start
+${onStop === 'removed' ? `ExecStop=${command} stop\n` : ''}
 [Install]
 WantedBy=multi-user.target ${FIREWALL_LOADER_UNITS}
 `;

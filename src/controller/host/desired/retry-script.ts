@@ -4,8 +4,8 @@
  * host itself keeps that time, so a dead service refuses its clients again whatever the directors do.
  */
 import { type Family, getFamily } from '../../../model/address.ts';
-import { FIREWALL_LOADER_UNITS } from './firewall-unit.ts';
-import { type Digest, MANAGED_PATHS, toUnitCommand } from './managed-file.ts';
+import { renderRulesUnit } from './firewall-unit.ts';
+import { type Digest, MANAGED_PATHS } from './managed-file.ts';
 import type { RetrySettings, ServedPorts } from './restart-settings.ts';
 
 export const RETRY_UNIT = 'lvs-retry.service';
@@ -179,22 +179,7 @@ export const RETRY_QUERY = `{ nft list chain ${TABLE} refusals || for v in iptab
   { command -v iptables-restore >/dev/null && { [ -d /proc/net/xt_recent ] || modprobe -nqa xt_recent xt_u32; }; } 2>/dev/null ||
   echo unable`;
 
-/** The unit has no `ExecStop`, because the rules are needed while a shutdown stops the application. */
+/** The rules stay when the unit stops, because they are needed while a shutdown stops the application. */
 export function renderRetryUnit(): string {
-  const start = `${toUnitCommand(MANAGED_PATHS.retryScript)} start`;
-  return `[Unit]
-Description=LVS realserver: clients try again while a port is closed
-After=local-fs.target ${FIREWALL_LOADER_UNITS}
-PartOf=${FIREWALL_LOADER_UNITS}
-ReloadPropagatedFrom=${FIREWALL_LOADER_UNITS}
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=${start}
-ExecReload=${start}
-
-[Install]
-WantedBy=multi-user.target ${FIREWALL_LOADER_UNITS}
-`;
+  return renderRulesUnit('LVS realserver: clients try again while a port is closed', MANAGED_PATHS.retryScript, 'kept');
 }

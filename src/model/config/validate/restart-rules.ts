@@ -1,6 +1,8 @@
-/** Warns about the services in which `retry_refused` or `self_drain` cannot work. */
+/** Reports the places in which `retry_refused`, `self_drain` or `draining_status` cannot work. */
 
 import { findSchedulerObjections } from '../drain-policy.ts';
+import { findClosestNode } from '../parser/yaml-node-tree.ts';
+import { formatKeyPath } from '../problem-reporter.ts';
 import { drainsItself } from '../self-drain-protocol.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
@@ -32,7 +34,31 @@ function warnAboutSelfDrains({ config, report }: RuleContext): void {
       );
 }
 
+/** A realserver's key can only exempt the host. `true` is its default, so only the text shows that it was set. */
+function checkHostKeys({ rawTopology, root, report }: RuleContext): void {
+  for (const key of ['retry_refused', 'self_drain'] as const)
+    for (const [name, host] of rawTopology[key] ? [] : rawTopology.realservers) {
+      const steps = ['realservers', name, key];
+      if (host[key] && findClosestNode(root, steps).path === formatKeyPath(steps))
+        report(steps, `\`${key}: true\` has no effect here, because the key is not on at the top level`, {
+          severity: 'warning',
+          expected: `\`${key}: true\` at the top level, and \`${key}: false\` on the realservers to exempt`,
+        });
+    }
+}
+
+function checkSorryServers({ config, report }: RuleContext): void {
+  for (const { name, sorry } of config.services)
+    for (const [index, check] of (sorry?.kind === 'host' ? sorry.checks : []).entries())
+      if ('drainingStatus' in check)
+        report(['services', name, 'sorry', 'checks', index, 'draining_status'], 'a sorry server cannot drain itself', {
+          expected: 'no `draining_status`, so that this status fails the check',
+        });
+}
+
 export const RESTART_RULES: readonly Rule[] = [
+  { requires: ['realservers', 'retry_refused', 'self_drain'], check: checkHostKeys },
+  { requires: ['services'], check: checkSorryServers },
   { requires: ['services', 'realservers'], check: warnAboutRetries },
   { requires: ['services', 'realservers'], check: warnAboutSelfDrains },
 ];

@@ -61,6 +61,14 @@ describe('the restart settings of a realserver', () => {
 
   it.each([
     [{ service: '{ listen: "10.0.0.100:53/udp", mode: dr }' }, '`retry_refused` has no effect'],
+    [{ keys: '', host: 'self_drain: true' }, '`self_drain: true` has no effect here'],
+    [{ keys: '', host: 'retry_refused: true' }, '`retry_refused: true` has no effect here'],
+    [
+      {
+        service: DR.replace('mode', 'sorry: { address: 10.0.0.9, checks: [{ http: /, draining_status: 410 }] }, mode'),
+      },
+      'a sorry server cannot drain itself',
+    ],
     [{ host: 'managed: false' }, 'no realserver drains itself'],
     [{ service: DR.replace('mode', 'scheduler: dh, mode') }, 'wait in vain'],
     [{ service: DR.replace('tcp', '{ http: /, status: 200, draining_status: 200 }') }, 'could never pass'],
