@@ -177,12 +177,12 @@ describe('two VRRP processes', () => {
   });
 
   it.each([false, true])('let a returning director preempt only if configured (preempt: %s)', async (preempt) => {
-    const config = configuration([instance({ preempt, advertIntervalMs: 200 })]);
+    const config = configuration([instance({ preempt })]);
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     await b.waitForState('MASTER');
     const a = await new VrrpAgent(lan, 'a', config).start().connect();
     onTestFailed(() => console.error({ a: a.lines, b: b.lines }));
-    await (preempt ? a.waitForState('MASTER') : capture.next(B, getLastAdvertMs(B) + 2000));
+    await (preempt ? a.waitForState('MASTER') : capture.next(B, getLastAdvertMs(B) + MASTER_DOWN_MS + ADVERT_MS));
     await waitUntil(
       'only the expected director holds the VIP',
       () => listVipHolders().join() === (preempt ? 'a' : 'b'),

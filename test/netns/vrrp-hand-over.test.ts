@@ -157,7 +157,7 @@ describe('a hand-over on request', () => {
   );
 
   it('changes nothing if no director takes over', async () => {
-    const a = await new VrrpAgent(lan, 'a', configuration([instance({ advertIntervalMs: 250 })])).start().connect();
+    const a = await new VrrpAgent(lan, 'a', configuration([instance()])).start().connect();
     await a.waitForState('MASTER');
     const stop = await startPing();
     a.send(YIELD);
