@@ -42,13 +42,24 @@ systemctl --quiet mask ${UML_MASKED_UNITS.join(' ')}
   };
 }
 
+const DATABASE_PACKAGES = [
+  'redis-server',
+  'redis-sentinel',
+  'mariadb-server',
+  'galera-4',
+  'postgresql',
+  'patroni',
+  'python3-etcd',
+  'etcd-server',
+];
+
 /** The databases have their own image, because they would make every build slower. Their units do not start at boot. */
 export function addDatabases(recipe: ImageRecipe): ImageRecipe {
   return {
     ...recipe,
-    packages: [...recipe.packages, 'redis-server', 'postgresql', 'patroni', 'python3-etcd', 'etcd-server'],
+    packages: [...recipe.packages, ...DATABASE_PACKAGES],
     earlyFiles: { ...recipe.earlyFiles, '/etc/postgresql-common/createcluster.conf': 'create_main_cluster = false\n' },
-    customize: `${recipe.customize}systemctl --quiet disable redis-server postgresql patroni etcd\n`,
+    customize: `${recipe.customize}systemctl --quiet disable redis-server redis-sentinel mariadb postgresql patroni etcd\n`,
   };
 }
 

@@ -17,7 +17,7 @@ export interface LabSettings {
   readonly scaleOut: boolean;
   /** The memory of each director, for tests of large clusters. Only User-Mode Linux uses it. */
   readonly directorMemoryMib?: number;
-  /** Whether the realservers have Redis, PostgreSQL, Patroni and etcd. Only User-Mode Linux uses it. */
+  /** Whether the realservers have Redis, MariaDB, PostgreSQL and their cluster managers. Only User-Mode Linux uses it. */
   readonly hasDatabases?: true;
 }
 

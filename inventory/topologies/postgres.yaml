@@ -17,6 +17,8 @@ vrrp:
     vips: [10.77.1.100]
     prefer: [lb1, lb2]
 
+ipvs: { timeouts: { tcp: 3h } }
+
 check_defaults: { interval: 2s }
 
 services:
@@ -26,4 +28,4 @@ services:
     checks:
       - { http: /health, port: 8008 }                 # a failure is a fault
       - { http: /primary, port: 8008, role: true }    # a failure only means that this server is not the primary
-    on_fail: { action: reset }                        # ends the sessions of the old primary
+    one_writer: true                                  # ends the sessions of the old primary

@@ -200,6 +200,7 @@ export const FINDINGS = {
   'agent.resync_failed': [NOTICE, 'host', "The copy of a peer's connections is incomplete."],
   'agent.quorum_lost': [NOTICE, 'host', 'A service has lost its quorum.'],
   'agent.fallback': [NOTICE, 'host', 'A service uses standbys or fail-open, or its sorry server is down.'],
+  'agent.second_writer': [{ ...NOTICE, doctor: 'stop' }, 'host', 'Two realservers claim the role of a service with one writer.'],
   'agent.few_realservers': [NOTICE, 'host', 'Less than half of the realservers are healthy.'],
   'agent.self_drain_unreachable': [NOTICE, 'host', 'A director cannot ask a realserver whether it drains itself.'],
   'agent.flapping': [NOTICE, 'host', 'A check changes between up and down.'],

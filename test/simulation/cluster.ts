@@ -49,6 +49,8 @@ export class Cluster {
   readonly proxyFaults = new Set();
   /** The newest entry names the realserver that has the role. */
   readonly primaries = new Set();
+  /** Each entry names a realserver that also answers that it has the role. */
+  readonly claimants = new Set();
   /** The newest topology that an operator has begun to install, and its configuration. */
   topology;
   stored;
@@ -151,12 +153,18 @@ export class Cluster {
     const machine = toMachine(path?.address ?? address);
     const member = { machine, hasRole: check.role, isChecked: !check.role, hasTypo: hasTypo(check) };
     if (path) Object.assign(member, { isCheckedViaVip: true, path: [path.mode, address] });
-    if (!isReachable || !this.passes(director, member))
-      return { ok: false, latencyMs: 1, error: isReachable ? 'connection refused' : 'no answer' };
+    if (!isReachable) return { ok: false, latencyMs: 1, error: 'no answer' };
+    if (!this.passes(director, member))
+      return { ok: false, latencyMs: 1, error: 'connection refused', ...this.#describeRefusal(director, machine) };
     if (check.role) director.kernel?.roleHolders.add(machine);
     if (check.drainingStatus && this.machines.get(machine)?.selfDrain.answersStatus)
       return { ok: true, latencyMs: 1, isDraining: true };
     return { ok: true, latencyMs: 1, ...(check.setsWeight && { weight: REPORTED_WEIGHT }) };
+  }
+
+  /** A machine that works gives an answer. */
+  #describeRefusal(director, machine) {
+    return this.works(director, machine) && { isDenial: true };
   }
 
   async askRealserver(director, address, question, sleep) {
@@ -183,7 +191,7 @@ export class Cluster {
 
   /** Whether the member has the role, or needs none. */
   hasRole({ hasRole, machine }) {
-    return !hasRole || machine === this.primary;
+    return !hasRole || machine === this.primary || this.claimants.values().some(({ name }) => name === machine);
   }
 
   askBird(director, command) {

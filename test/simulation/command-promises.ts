@@ -121,10 +121,13 @@ export class CommandPromises {
     if (name !== undefined) this.#break(15, lvsctl, `does not return ${name}, whose work has succeeded`);
   }
 
-  /** A topology without weights has turned its service off. */
+  /** A topology without weights has turned its service off. A new writer waits until the peers have left the old one. */
   #findFailure() {
     return this.#cluster.findFailure(
-      ({ name }, { id, members }) => this.#started.has(`${name} ${id}`) && members.some(({ weight }) => weight > 0),
+      (own, { id, members, config }) =>
+        this.#started.has(`${own.name} ${id}`) &&
+        members.some(({ weight }) => weight > 0) &&
+        !(own.answers && own.getHealth(config.name)?.writer?.awaits === 'peers'),
     );
   }
 

@@ -18,7 +18,14 @@ const TRAFFIC = {
   'VRRP packets': ({ protocol }) => protocol === 'vrrp',
   'peer sync': ({ protocol }) => protocol === 'peer-sync',
 };
-const GROUPS = [['web1', 'web2', 'web3', 'api1'], ['web1', 'web2', 'web3'], ['api1'], ['web1', 'web2'], ['web3']];
+const GROUPS = [
+  ['web1', 'web2', 'web3', 'api1'],
+  ['web1', 'web2', 'web3'],
+  ['api1'],
+  ['web1', 'web2'],
+  ['web3'],
+  ['web1'],
+];
 
 function include(set, item) {
   set.add(item);
@@ -154,7 +161,7 @@ export const FAULTS = {
   selfDrain: {
     needs: 'hasSelfDrain',
     weight: 20,
-    fields: { realservers: fc.constantFrom(...GROUPS, ['web1']), reason: fc.constantFrom('shutdown', 'command') },
+    fields: { realservers: fc.constantFrom(...GROUPS), reason: fc.constantFrom('shutdown', 'command') },
     isShared: true,
     describe: ({ realservers, reason }) =>
       `${realservers.join(', ')} drain themselves, and are then away for a ${reason === 'command' ? 'deploy' : 'reboot'}`,
@@ -197,6 +204,14 @@ export const FAULTS = {
       const end = include(cluster.primaries, { name: primary });
       return isLasting && cluster.machines.has(primary) ? () => {} : end;
     },
+  },
+  claim: {
+    needs: 'hasWriters',
+    weight: 4,
+    fields: { realserver: fc.constantFrom('api1', 'web3') },
+    isShared: true,
+    describe: ({ realserver }) => `${realserver} claims the role`,
+    begin: ({ cluster, realserver }) => include(cluster.claimants, { name: realserver }),
   },
   proxy: {
     weight: 6,

@@ -11,6 +11,7 @@ export class IpvsWithSessions extends FakeIpvs {
   /** Called after each batch of changes. */
   onChange = () => {};
   /** Called with the service's key and the destination whose sessions have ended. */
+  sessionMs = SESSION_MS;
   onFlush = (_service, _destination) => {};
   readonly #sysctls;
   /** The deleted destinations that have sessions. */
@@ -38,7 +39,7 @@ export class IpvsWithSessions extends FakeIpvs {
       for (const { destination } of destinations.filter((own) => own.active > 0 && own.destination.weight === 0)) {
         const keys = [serviceKey(service.id), destinationKey(destination)];
         const sinceMs = before.get(keys.join()) ?? nowMs;
-        if (nowMs - sinceMs >= SESSION_MS) this.setCounters(...keys, { active: 0 });
+        if (nowMs - sinceMs >= this.sessionMs) this.setCounters(...keys, { active: 0 });
         else this.#idleMs.set(keys.join(), sinceMs);
       }
   }

@@ -1,6 +1,6 @@
 /**
  * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
- * agent for its opinion. traffic.ts, trial-promises.ts and command-promises.ts check the others.
+ * agent for its opinion. traffic.ts and the files *-promises.ts check the others.
  */
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';
 import { ARP_TIMEOUT_MS, type Cluster } from './cluster.ts';
@@ -9,6 +9,7 @@ import { findName, Orders } from './orders.ts';
 import { measureChecks, readConfig } from './services.ts';
 import { Traffic } from './traffic.ts';
 import { TrialPromises } from './trial-promises.ts';
+import { WriterPromises } from './writer-promises.ts';
 
 /** These requests change nothing. */
 const READS = /^GET |^POST \/v1\/(probe|checks\/run) /;
@@ -47,6 +48,7 @@ export class Promises {
   broken;
   readonly #cluster: Cluster;
   readonly #trials: TrialPromises;
+  readonly #writers: WriterPromises;
   /** When a fault of any kind last began or ended, and when one did that may move a role or a route. */
   #changedMs = 0;
   #excusedMs = 0;
@@ -67,6 +69,7 @@ export class Promises {
     this.traffic = new Traffic(cluster, this);
     this.traffic.check();
     this.#trials = new TrialPromises(cluster, this);
+    this.#writers = new WriterPromises(cluster, this);
     this.commands = new CommandPromises(cluster, this);
     cluster.onRequest = (...request) => this.#noteRequest(...request);
     cluster.onHostChange = (own) => {
@@ -147,6 +150,7 @@ export class Promises {
     this.traffic.check();
     for (const order of this.orders.all) if (!order.isEnding) this.#checkOrder(order);
     this.#trials.check();
+    this.#writers.check();
     this.commands.check();
     [this.#sinceMs, this.#nextSinceMs] = [this.#nextSinceMs, new Map()];
   }

@@ -45,6 +45,8 @@ export const anyStory = fc.oneof(
   { weight: 4, arbitrary: anyStoryWith({ hasPools: true }) },
   { weight: 2, arbitrary: anyStoryWith({ hasSelfDrain: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasSelfDrain: true, hasPools: true }) },
+  { weight: 3, arbitrary: anyStoryWith({ hasPools: true, hasWriters: true }) },
+  { weight: 1, arbitrary: anyStoryWith({ hasPools: true, hasWriters: true, hasSelfDrain: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true }) },
   { weight: 1, arbitrary: anyStoryWith({ hasProxy: true, hasServices: false }) },
 );

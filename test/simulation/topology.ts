@@ -23,6 +23,8 @@ export const DEFAULT_SETTINGS = {
   hasServices: true,
   /** Whether web3 is a standby of `web`, and `api` follows a role that api1 and web3 can have. */
   hasPools: false,
+  /** Whether each service has one writer: any realserver of `web`, and the one with the role in `api`. */
+  hasWriters: false,
   /** Whether the realservers drain themselves. */
   hasSelfDrain: false,
   /** Whether `web` has an IPv6 VIP and IPv6 realservers. */
@@ -70,7 +72,9 @@ export function buildTopology(settings) {
     web: toService(hasIpv6 ? `[${vip6}]:80` : `${vip}:80`, 'web1', 'web2', 'web3'),
     api: toService(`${kind === 'two-instances' ? SECOND_VIP : vip}:81`, 'api1'),
   };
-  if (hasPools) addRolesAndStandbys(services);
+  if (hasPools) addRole(services.api);
+  if (settings.hasWriters) for (const service of Object.values(services)) service.one_writer = true;
+  else if (hasPools) addStandby(services.web);
   // The copy separates the objects that several places share, so that an edit changes only one of them.
   return JSON.parse(
     JSON.stringify({
@@ -88,9 +92,12 @@ export function buildTopology(settings) {
   );
 }
 
-function addRolesAndStandbys({ web, api }) {
+function addStandby(web) {
   web.realservers[2].standby = true;
   web.fail_back = { after: '10s', connections: 'reset' };
+}
+
+function addRole(api) {
   api.realservers.push({ name: 'web3' });
   api.checks.push({ tcp: ROLE_PORT, role: true });
   api.on_fail = { action: 'reset' };

@@ -76,7 +76,9 @@ export class Traffic {
         9,
         `${own.name} changes ${service.id} from [${record.steady}] to [${found}] without a cause`,
       );
-    const expected = own.answers ? listExpected(own, service, states, sorry) : undefined;
+    const expected = own.answers
+      ? listExpected(own, service, states, sorry, this.#findWriter(own, service))
+      : undefined;
     const calmMs = time.nowMs - record.changedMs;
     // Fail-open depends on earlier results, but is as steady as they are.
     const isOpen = own.answers && states.some(({ isFailOpen }) => isFailOpen) && states.every(({ isGood }) => !isGood);
@@ -100,12 +102,33 @@ export class Traffic {
   /** A director without clients joins the fail-back of one that uses the standbys, so that one's results count too. */
   #listLeaders(own, { id, vip, config }) {
     const cluster = this.#cluster;
+    // The writer depends on all directors, and writer-promises.ts checks that it stays.
+    if (config.oneWriter)
+      return cluster.directors.map((other) =>
+        [
+          cluster.claims(other, vip),
+          cluster.exchanges(own, other),
+          this.#findWriter(other, { id, vip, config }),
+        ].join(),
+      );
     if (config.failBack === undefined || cluster.claims(own, vip)) return [];
     return cluster.directors.flatMap((other) => {
       const service = cluster.claims(other, vip) && other.setup.services.find((its) => its.id === id);
       if (!service || !cluster.listServing(other, service).some(({ isStandby }) => isStandby)) return [];
       return service.members.map((member) => cluster.passes(other, member) && !other.isDrained(member.name));
     });
+  }
+
+  /** Returns the machine that a director must use if it can: that of a peer with clients, or else its own. */
+  #findWriter(own, { id, vip, config }) {
+    const cluster = this.#cluster;
+    const peers = cluster.directors.filter((other) => other !== own && cluster.exchanges(own, other));
+    const leaders = config.oneWriter ? [...peers.filter((other) => cluster.claims(other, vip)), own, ...peers] : [];
+    const [writer] = leaders.flatMap((other) => {
+      const service = other.setup.services.find((its) => its.id === id && its.config.oneWriter);
+      return service ? cluster.listServing(other, service) : [];
+    });
+    return writer?.machine;
   }
 
   /** Notes when the last cause for a change of the weights arose. */
@@ -191,7 +214,7 @@ export class Traffic {
   #checkFlush(own, key, { address, forward }) {
     const record = this.#checkDirector(own).find(({ service }) => service.kernelKeys.includes(key));
     const state = record?.service.members.some((member) => member.address === address) && record.members.get(address);
-    if (!state || key.startsWith('udp')) return;
+    if (!state || key.startsWith('udp') || hasOtherWriter(own, record.service, address)) return;
     const { config, id, members, sorry } = record.service;
     const { member, isDrained, servedMs = 0, troubleMs, failedMs = -Infinity, failingMs } = state;
     if (!member.hasRole && !member.isStandby)
@@ -210,8 +233,14 @@ export class Traffic {
   }
 }
 
+/** writer-promises.ts checks that the writer moves only for a cause. */
+function hasOtherWriter(own, { config }, address) {
+  const writer = own.getHealth(config.name)?.writer;
+  return writer !== undefined && (writer.selected ?? writer.choice.writer ?? address) !== address;
+}
+
 /** Returns the weights that follow from what a director can see now, or undefined if they depend on earlier results. */
-function listExpected(own, service, states, isSorryGood) {
+function listExpected(own, service, states, isSorryGood, writer) {
   const { config, scale, sorry } = service;
   if (own.getHealth(config.name)?.failOpen.open !== null || states.some(({ member }) => own.isDamped(member)))
     return undefined;
@@ -223,6 +252,12 @@ function listExpected(own, service, states, isSorryGood) {
   if (isSorryGood && sum(usable) < needed + hysteresis) {
     const isCertain = sum(usable) < Math.max(1, needed - hysteresis) && !own.isDamped(sorry);
     return isCertain ? describeWeights([sorry]) : undefined;
+  }
+  if (config.oneWriter) {
+    // A director leaves a writer that it cannot use to the peers that can.
+    if (writer !== undefined && !usable.some(({ machine }) => machine === writer)) return undefined;
+    const chosen = usable.filter(({ machine }) => machine === (writer ?? usable[0].machine));
+    return describeWeights(chosen.map(({ address, weight }) => ({ address, weight: weight * scale })));
   }
   const normal = usable.filter(({ isStandby }) => !isStandby);
   const serving = sum(normal) >= needed ? normal : usable;

@@ -8,7 +8,7 @@ import type { Journal } from '../runtime/journal.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { computeDampedRise } from './health/flap-damping.ts';
 import { describeProbe, type ProbePlan, type ProbeSpec } from './health/probes-from-config.ts';
-import type { ServiceMember } from './health/service-health.ts';
+import type { ServiceMember } from './health/service-member.ts';
 
 /** A lossy network causes many suspicions, which must not push the other events out of the journal. */
 const SUSPECT_LOG_INTERVAL_MS = 60_000;

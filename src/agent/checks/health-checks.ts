@@ -4,7 +4,7 @@ import type { Config } from '../../model/config/config.ts';
 import { indexServices } from '../../model/config/find-service.ts';
 import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import { formatDestinationLabel } from '../../model/destination-label.ts';
+import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { findOverride } from '../overrides/weight-override.ts';
 import type { TableInputs } from '../table/table-inputs.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
@@ -26,10 +26,12 @@ import type { ViaVipProbe } from './probes/via-vip-probe.ts';
 import { ResetGuard } from './reset-guard.ts';
 import { SelfDrains, type SelfDrainsOptions } from './self-drain/self-drains.ts';
 import { ServicePolicies, type ServicePoliciesOptions } from './service-health-evaluator.ts';
+import type { Writers } from './writers.ts';
 
 export interface HealthChecksOptions
   extends Omit<SelfDrainsOptions, 'listChecks'>,
-    Omit<ServicePoliciesOptions, 'clock' | 'prober' | 'drainsItself'> {
+    Omit<ServicePoliciesOptions, 'clock' | 'prober' | 'drainsItself' | 'writers'> {
+  readonly writers?: Pick<Writers, 'createState' | 'readFacts'>;
   readonly createProbe: (spec: ProbeSpec) => ViaVipProbe;
   /** Called when a result may have changed a weight. */
   readonly onResult: (cause: string) => void;
@@ -96,13 +98,7 @@ export class HealthChecks {
         for (const service of failed.flatMap((user) => indexServices(this.#services).get(user.service) ?? []))
           this.resets.hurry(service);
       },
-      // A role that leaves one realserver arrives at another.
-      onRoleDoubt: (spec) => {
-        const { plan } = this.prober;
-        const services = new Set(listUsers(spec).map(({ service }) => service));
-        const keys = [...services].flatMap((service) => this.policies.listProbeKeys(service));
-        this.prober.runEarly(splitRoleProbes(plan, keys).roles.filter((key) => key !== spec.key));
-      },
+      onContraryResult: (spec) => this.#probeAround(spec),
       onWeightChange: (...change) => {
         const cause = events.logWeightChange(...change);
         if (cause !== null) onResult(cause);
@@ -112,6 +108,7 @@ export class HealthChecks {
       ...options,
       prober: this.prober,
       overrides,
+      writers: this.#connectWriters(),
       drainsItself: (...destination) => this.selfDrains.has(...destination),
       onEvaluated: (service, members, health) => {
         this.#fallbacks.record(service, health);
@@ -127,6 +124,39 @@ export class HealthChecks {
       findWeight: (realserver, service) => findOverride(overrides(), realserver, service, clock.wall())?.weight,
       onResult: () => onResult('a check of the confirmed configuration has a new result'),
     });
+  }
+
+  /**
+   * A role that leaves one realserver arrives at another, and the next writer must pass its checks now. The other checks
+   * of the same realserver show whether it has failed, or only does not answer.
+   */
+  #probeAround({ key, check }: ProbeSpec): void {
+    const { prober, policies } = this;
+    for (const { service: name, probes } of prober.plan.users.get(key) ?? []) {
+      const isOneWriter = indexServices(this.#services).get(name)?.oneWriter;
+      if (!isOneWriter && splitRoleProbes(prober.plan, probes).roles.length === 0) continue;
+      const all = isOneWriter || check.role ? policies.listProbeKeys(name) : [];
+      const others = isOneWriter ? all : splitRoleProbes(prober.plan, all).roles;
+      prober.runEarly([...probes, ...others].filter((own) => own !== key));
+      if (isOneWriter) this.#options.onResult(`a probe of service ${name} has a new result`);
+    }
+  }
+
+  #connectWriters(): NonNullable<ServicePoliciesOptions['writers']> | undefined {
+    const { writers } = this.#options;
+    const listOnTrial = (service: ServiceConfig): string[] =>
+      service.realservers.flatMap((own) =>
+        this.resets.isOnTrial(service, own) ? getDestinationLabel(service, own) : [],
+      );
+    return (
+      writers && {
+        createState: (...given) => writers.createState(...given),
+        readFacts: () => {
+          const getFacts = writers.readFacts();
+          return (service) => ({ ...getFacts(service), onTrial: listOnTrial(service) });
+        },
+      }
+    );
   }
 
   stop(): void {
@@ -223,6 +253,16 @@ export class HealthChecks {
     };
   }
 
+  /** Whether no check has failed by answers alone. A role check without an answer also excuses the other checks. */
+  #isSilent(keys: readonly string[]): boolean {
+    const { prober } = this;
+    const down = keys.filter((key) => prober.getState(key)?.verdict === 'down');
+    const { roles } = splitRoleProbes(prober.plan, down);
+    return (roles.length > 0 ? roles : down).every(
+      (key) => (prober.getState(key)?.denials ?? 0) <= (prober.plan.probes.get(key)?.timing.retries ?? 0),
+    );
+  }
+
   /** Evaluates the service policies, and returns what the weights in the table depend on. */
   evaluate(): TableInputs {
     const { clock } = this.#options;
@@ -242,6 +282,7 @@ export class HealthChecks {
           ...health,
           forMs: nowMs - sinceMs,
           hasFailed,
+          isSilent: this.#isSilent(keys),
           isAway: this.selfDrains.has(service, realserver),
           mayBeHealthy: !hasFailed && !down.some(({ wasRemoved }) => wasRemoved),
           lacksRole: this.getFailures(service, realserver).lacksRole,

@@ -69,10 +69,12 @@ export function buildInitialStates(
   const needy = new Set(
     config.services.filter((service) => service.start === 'up' && lacksNormalQuorum(service, table)),
   );
-  // A replica or a standby has no weight even if it is healthy. `start: up` would bring it in without a result, so it
-  // then counts as down, unless it is a standby that is not needed.
+  // A replica, a standby or a spare writer has no weight even if it is healthy. `start: up` would bring it in without a
+  // result, so it then counts as down, unless it is a standby that is not needed.
   const reserves = selectRealservers(config, (service, { standby, checks }) =>
-    standby ? !needy.has(service) : service.start !== 'up' && checks.some(({ role }) => role),
+    standby
+      ? !needy.has(service)
+      : service.start !== 'up' && (service.oneWriter === true || checks.some(({ role }) => role)),
   );
   const failing = selectRealservers(config, (service, own) => table.isKeptByFailOpen(service, own));
   const { destinations } = plan;

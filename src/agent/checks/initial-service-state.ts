@@ -7,7 +7,8 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
 import { estimateServedMs } from '../table/slow-start.ts';
 import type { Quorum } from './health/quorum.ts';
-import type { ServiceHealth, ServiceMember } from './health/service-health.ts';
+import type { ServiceHealth } from './health/service-health.ts';
+import type { ServiceMember } from './health/service-member.ts';
 import type { KernelWeights } from './kernel-weights.ts';
 
 /**

@@ -54,8 +54,8 @@ export interface ProberOptions {
   readonly onHealthChange: (spec: ProbeSpec, state: CheckState, before: HealthStatus) => void;
   /** Called when a probe reports a new weight and its health status is unchanged. */
   readonly onWeightChange: (spec: ProbeSpec, state: CheckState) => void;
-  /** Called when a role check gives another answer than its status says. */
-  readonly onRoleDoubt?: (spec: ProbeSpec) => void;
+  /** Called when a probe has another result than the status of its check says. */
+  readonly onContraryResult?: (spec: ProbeSpec) => void;
   /** Called when the `doubt` of a check has changed. */
   readonly onDoubtChange?: () => void;
   /** Called for each probe that gets the `draining_status`. */
@@ -346,7 +346,7 @@ export class Prober {
     this.#schedule.set(key, active.state.nextMs);
     if (active.state.verdict !== before) this.#options.onHealthChange(spec, active.state, before);
     else if (active.state.weight !== weight) this.#options.onWeightChange(spec, active.state);
-    if (spec.check.role && before === (result.ok ? 'down' : 'up')) this.#options.onRoleDoubt?.(spec);
+    if (before === (result.ok ? 'down' : 'up')) this.#options.onContraryResult?.(spec);
   }
 }
 

@@ -4,20 +4,25 @@
  * rebuilt only when a check, an override or the configuration changes.
  */
 
-import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '../../model/destination-label.ts';
+import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
+import {
+  formatDestinationLabel,
+  getDestinationLabel,
+  getDistinguishingPort,
+  SORRY_SERVER_NAME,
+} from '../../model/destination-label.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { findOverride, type Override } from '../overrides/weight-override.ts';
 import { listRealserversOfSorryHost } from '../table/sorry-server.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { type CheckedDestination, type ProbePlan, splitRoleProbes } from './health/probes-from-config.ts';
-import type { ServiceMember } from './health/service-health.ts';
+import type { ServiceMember } from './health/service-member.ts';
 import { combineDoubts } from './health/suspects.ts';
 import type { Prober } from './prober.ts';
 
 export interface RealserverStateCacheOptions {
   readonly clock: Clock;
-  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
+  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState' | 'runEarly'>;
   readonly overrides: () => readonly Override[];
   /** Its result changes only together with the list of `overrides`. */
   readonly drainsItself?: (service: string, realserver: string) => boolean;
@@ -97,7 +102,7 @@ export class RealserverStateCache {
     const { prober } = this.#options;
     // The probes of a service follow from its configuration, so a new plan leaves its entry valid.
     const cached = this.#cache.get(service);
-    if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key))))
+    if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key), service)))
       return cached.snapshot;
     const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
     const snapshot = { members, sorry: this.getSorryHealth(service) };
@@ -107,7 +112,7 @@ export class RealserverStateCache {
     return snapshot;
   }
 
-  #buildMember(service: ServiceConfig, destination: ServiceConfig['realservers'][number]): ServiceMember {
+  #buildMember(service: ServiceConfig, destination: DestinationConfig): ServiceMember {
     const { name, weight } = destination;
     const label = getDestinationLabel(service, destination);
     const { prober } = this.#options;
@@ -127,6 +132,12 @@ export class RealserverStateCache {
     const doubt = combineDoubts(all.map((key) => prober.getState(key)?.doubt));
     return {
       name: label,
+      ...(service.oneWriter &&
+        describeCandidate(
+          service,
+          destination,
+          all.map((key) => prober.getState(key)),
+        )),
       verdict,
       ...(roles.length > 0 && { role: prober.getCombinedHealth(roles).verdict }),
       ...(roles.length > 0 && roles.every((key) => hasPassed(prober.getState(key))) && { hasShownRole: true }),
@@ -166,7 +177,25 @@ export class RealserverStateCache {
   }
 }
 
-function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
+function describeCandidate(
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  checks: readonly ProbeSummary[],
+): Pick<ServiceMember, 'id' | 'isWavering' | 'isGainingRole'> {
+  const roles = checks.filter((own) => own?.isRole);
+  return {
+    id: identifyWriter(service, destination),
+    isWavering: checks.some(isWavering),
+    isGainingRole: roles.some(isRecovering) && roles.every((own) => isRecovering(own) || hasPassed(own)),
+  };
+}
+
+/** Returns an ID that is the same after a rename, and after a change of the realserver's only port. */
+export function identifyWriter(service: ServiceConfig, destination: DestinationConfig): string {
+  return formatDestinationLabel({ realserver: destination.address, port: getDistinguishingPort(service, destination) });
+}
+
+function isSameSummary(left: ProbeSummary, right: ProbeSummary, { oneWriter }: ServiceConfig): boolean {
   if (left === right) return true;
   return (
     left?.verdict === right?.verdict &&
@@ -174,13 +203,19 @@ function isSameSummary(left: ProbeSummary, right: ProbeSummary): boolean {
     left?.weight === right?.weight &&
     left?.lastError === right?.lastError &&
     left?.doubt === right?.doubt &&
+    left?.denials === right?.denials &&
     isRecovering(left) === isRecovering(right) &&
+    (!oneWriter || isWavering(left) === isWavering(right)) &&
     isPresumedUp(left) === isPresumedUp(right)
   );
 }
 
 function isRecovering(state: ProbeSummary): boolean {
   return state?.verdict === 'down' && state.contraryResults > 0;
+}
+
+function isWavering(state: ProbeSummary): boolean {
+  return state?.verdict === 'up' && state.contraryResults > 0;
 }
 
 function hasPassed(state: ProbeSummary): boolean {

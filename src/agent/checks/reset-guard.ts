@@ -29,7 +29,7 @@ export class ResetGuard {
   }
 
   defers(service: ServiceConfig, destination: DestinationConfig, nowMs: number): boolean {
-    return this.#isOnTrial(service, destination) || this.#awaitsOthers(service, destination, nowMs);
+    return this.isOnTrial(service, destination) || this.#awaitsOthers(service, destination, nowMs);
   }
 
   /** Probes the other realservers of a service now, so that a reset does not wait for their interval. */
@@ -38,7 +38,7 @@ export class ResetGuard {
       this.#prober.runEarly(splitRoleProbes(this.#prober.plan, this.#policies.listProbeKeys(name)).ordinary);
   }
 
-  #isOnTrial(service: ServiceConfig, destination: DestinationConfig): boolean {
+  isOnTrial(service: ServiceConfig, destination: DestinationConfig): boolean {
     if (this.confirmed === undefined) return false;
     const previous = findPreviousService(this.confirmed, service);
     if (previous === undefined) return true;

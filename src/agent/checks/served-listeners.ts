@@ -10,7 +10,8 @@ import type { Listener } from '../../model/config/listen-address-schema.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import { hasRole, type ServiceMember } from './health/service-health.ts';
+import { hasRole } from './health/service-health.ts';
+import type { ServiceMember } from './health/service-member.ts';
 
 export class ServedListeners {
   readonly #file: StateFile<readonly string[]>;

@@ -1,42 +1,48 @@
 /**
- * Evaluates the service-level policies (quorum, standbys, fail-open, sorry server, suspects, slow start) and keeps
+ * Evaluates the service-level policies (quorum, writer, standbys, fail-open, sorry server, suspects, slow start) and keeps
  * their state. The decision logic, which does no I/O, is in checks/health.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../../model/config/config.ts';
 import { getNewName, NO_RENAMES } from '../../model/config/renames.ts';
 import { canHaveSuspects } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import { getDestinationLabel } from '../../model/destination-label.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
+import type { WriterReport } from '../../model/status/roles-and-standbys.ts';
+import { DEFAULT_POLICY } from '../table/desired-table.ts';
 import type { ServicePolicy } from '../table/table-inputs.ts';
 import { formatNote } from './fail-back-notes.ts';
 import { carryHealth, type HealthOfService } from './health/carry-over.ts';
 import { computeFailOpenRules } from './health/fail-open.ts';
+import type { WriterFacts, WriterState } from './health/one-writer.ts';
 import type { Quorum } from './health/quorum.ts';
 import { listServiceChanges, type ServiceChange, summarizeServiceChanges } from './health/service-events.ts';
 import {
   createServiceHealth,
-  isKeptByFailOpen,
   type ServiceHealth,
-  type ServiceMember,
   type ServiceRules,
   updateServiceHealth,
+  WITHDRAWAL_MS,
 } from './health/service-health.ts';
+import type { ServiceMember } from './health/service-member.ts';
 import { INACTIVE_RATING, rateService, type ServiceRating } from './health/service-rating.ts';
 import type { Lead } from './health/standbys.ts';
 import { findCheckControlledWeights, inferServiceHealth, resumeSlowStarts } from './initial-service-state.ts';
 import type { KernelWeights } from './kernel-weights.ts';
 import {
+  identifyWriter,
   type MemberSnapshot,
   RealserverStateCache,
   type RealserverStateCacheOptions,
 } from './realserver-state-cache.ts';
+import { buildServicePolicy } from './service-policy.ts';
 import { buildPolicyState } from './service-policy-report.ts';
+import { describeWriter, listWriterChanges } from './writer-report.ts';
 
 /** A director that has just had clients joins no wait, because the peer is about to follow it instead. */
 const FOLLOW_MS = 4_000;
-/** Added to the window of the checks. A director that has not withdrawn by then has no peer to leave the clients to. */
-const WITHDRAWAL_MS = 6_000;
 
 interface LeadFacts {
   readonly lead: Lead | undefined;
@@ -48,6 +54,12 @@ export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
   readonly getNotifiedQuorum: (service: string) => Quorum;
   /** Returns a function that says what the peers do with a service that has standbys. */
   readonly readLeads?: () => (service: ServiceConfig) => LeadFacts;
+  readonly writers?:
+    | {
+        readonly createState: (service: ServiceConfig, serving: string | null) => WriterState;
+        readonly readFacts: () => (service: ServiceConfig) => WriterFacts;
+      }
+    | undefined;
   readonly onEvent: (event: ServiceChange) => void;
   /** Called with the same changes, but only once for those that many services have in common. */
   readonly onSummary?: (event: ServiceChange) => void;
@@ -63,6 +75,7 @@ interface ServiceRecord {
   /** Replaces `health` as the starting point of the next evaluation. The events still describe the change of `health`. */
   restored?: ServiceHealth | undefined;
   rating?: ServiceRating;
+  writer?: WriterReport | undefined;
   /** When this director last had the clients of a service with standbys. */
   servedMs?: number;
   /** How often a realserver has become suspect. */
@@ -76,6 +89,8 @@ interface ServiceRecord {
   snapshot: MemberSnapshot | null;
   reported: { readonly inputs: readonly unknown[]; readonly state: PolicyState } | null;
 }
+
+export type ServiceWithReserves = Pick<ServiceRecord, 'service' | 'health' | 'writer'>;
 
 export class ServicePolicies {
   readonly #options: ServicePoliciesOptions;
@@ -100,15 +115,33 @@ export class ServicePolicies {
         if (record?.service === service) return [service.name, record];
         const previousHealth = record && carryHealth(record, service);
         const notifiedQuorum = this.#options.getNotifiedQuorum(service.name);
-        const health =
-          previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum));
+        const health = this.#withWriter(
+          service,
+          previousHealth ?? createServiceHealth(nowMs, inferServiceHealth(service, weights, nowMs, notifiedQuorum)),
+        );
         const adopted = {
           weights: previousHealth ? new Map<string, number>() : findCheckControlledWeights(service, weights),
           untilMs: nowMs + service.slowStartMs,
         };
         const [rules, suspicions] = [buildRules(service), record?.suspicions ?? 0];
-        return [service.name, { service, rules, health, suspicions, adopted, snapshot: null, reported: null }];
+        const writer = service.oneWriter && record?.writer;
+        return [service.name, { service, rules, health, writer, suspicions, adopted, snapshot: null, reported: null }];
       }),
+    );
+  }
+
+  #withWriter(service: ServiceConfig, health: ServiceHealth): ServiceHealth {
+    if (Boolean(service.oneWriter) === (health.writer !== undefined)) return health;
+    const [first, second] = service.realservers.filter((own) =>
+      health.servingSince.has(getDestinationLabel(service, own)),
+    );
+    const serving = first === undefined || second !== undefined ? null : identifyWriter(service, first);
+    return { ...health, writer: service.oneWriter && this.#options.writers?.createState(service, serving) };
+  }
+
+  listWriters(): ReadonlyMap<ServiceConfig, WriterState> {
+    return new Map(
+      this.#services.values().flatMap(({ service, health: { writer } }) => (writer ? [[service, writer]] : [])),
     );
   }
 
@@ -116,9 +149,9 @@ export class ServicePolicies {
     return [...this.#services.values()].map(({ service, health }) => ({ service, health }));
   }
 
-  listWithStandbys(): ReadonlyMap<string, ServiceHealth> {
-    const records = this.#services.values().filter(({ service }) => service.failBack !== undefined);
-    return new Map(records.map(({ service, health }) => [service.name, health]));
+  /** Lists the services that have standbys or one writer. */
+  listWithReserves(): ServiceWithReserves[] {
+    return [...this.#services.values()].filter(({ service }) => service.failBack ?? service.oneWriter);
   }
 
   /** @param listServed - returns the services for which this director has clients */
@@ -134,7 +167,7 @@ export class ServicePolicies {
     if (record === undefined) return;
     const health = carryHealth(earlier, record.service);
     const servingSince = new Map([...record.health.servingSince, ...health.servingSince]);
-    Object.assign(record, { restored: { ...health, servingSince }, snapshot: null });
+    Object.assign(record, { restored: { ...health, servingSince, writer: record.health.writer }, snapshot: null });
   }
 
   evaluate(): void {
@@ -143,19 +176,20 @@ export class ServicePolicies {
     this.#members.refreshOverrides();
     const changes: ServiceChange[] = [];
     let getLead: ((service: ServiceConfig) => LeadFacts) | undefined;
+    let getFacts: ((service: ServiceConfig) => WriterFacts) | undefined;
     for (const record of this.#services.values()) {
       const { service, adopted } = record;
+      if (service.oneWriter) {
+        getFacts ??= this.#options.writers?.readFacts();
+        this.#followWriters(record, getFacts?.(service));
+      }
       if (service.failBack !== undefined) {
         getLead ??= this.#options.readLeads?.();
         followLead(record, nowMs, getLead?.(service));
       }
       const { rules } = record;
       const snapshot = this.#members.getSnapshot(service);
-      // Skip a service whose realserver states are unchanged. Fail-open and the wait for a fail-back also end
-      // with the passing of time.
-      const { failOpen, standbys } = record.health;
-      if (snapshot === record.snapshot && failOpen.open === null && nowMs < (standbys?.failBackMs ?? Infinity))
-        continue;
+      if (snapshot === record.snapshot && !isTimeDependent(record.health, nowMs)) continue;
       record.snapshot = snapshot;
       const before =
         nowMs < adopted.untilMs
@@ -164,14 +198,22 @@ export class ServicePolicies {
       record.health = updateServiceHealth(record.restored ?? before, rules, snapshot.members, snapshot.sorry, nowMs);
       record.restored = undefined;
       record.rating = rateService(record.health, rules, snapshot.members);
-      for (const event of listServiceChanges(service, rules, before, record.health)) {
-        changes.push(event);
-        onEvent(event);
-      }
+      const own = [...listServiceChanges(service, rules, before, record.health), ...reportWriter(record)];
+      for (const event of own) onEvent(event);
+      changes.push(...own);
       this.#countSuspects(record, before, snapshot.members);
       onEvaluated(service, snapshot.members, record.health);
     }
     for (const event of summarizeServiceChanges(changes)) this.#options.onSummary?.(event);
+  }
+
+  /** A peer's new choice, or its doubt, is probed at once, so that the directors agree quickly. */
+  #followWriters(record: ServiceRecord, writer: WriterFacts | undefined): void {
+    const { service, rules } = record;
+    if (isDeepStrictEqual(writer, rules.writer)) return;
+    const summarize = (facts?: WriterFacts) => facts?.peers.map((peer) => `${peer.writer} ${peer.vouches}`).join();
+    if (summarize(writer) !== summarize(rules.writer)) this.#options.prober.runEarly(this.listProbeKeys(service.name));
+    Object.assign(record, { rules: { ...rules, writer }, snapshot: null });
   }
 
   #countSuspects(record: ServiceRecord, before: ServiceHealth, members: readonly ServiceMember[]): void {
@@ -197,15 +239,9 @@ export class ServicePolicies {
    * @param nowMs - the current time on the monotonic clock, in ms
    */
   getPolicy(name: string, nowMs: number): ServicePolicy {
-    const health = this.getHealth(name);
-    return {
-      isFailOpen: (realserver) => health !== undefined && isKeptByFailOpen(health, realserver),
-      servedMs: (realserver) => nowMs - (health?.servingSince.get(realserver) ?? nowMs),
-      isSorryActive: health?.isSorryActive ?? false,
-      isWaiting: (realserver) => health?.servingSince.has(realserver) === false,
-      isSuspect: (realserver) => health?.suspects.has(realserver) ?? false,
-      hasFailedBack: health?.standbys === null && health.servingQuorum === 'up',
-    };
+    const record = this.#services.get(name);
+    if (record === undefined) return DEFAULT_POLICY;
+    return buildServicePolicy(record.health, record.rules, record.snapshot?.members ?? [], nowMs);
   }
 
   /**
@@ -250,6 +286,16 @@ export class ServicePolicies {
   hasLostQuorum(service: string): boolean {
     return this.#services.get(service)?.health.quorum === 'down';
   }
+}
+
+function isTimeDependent({ failOpen, standbys, writer }: ServiceHealth, nowMs: number): boolean {
+  return failOpen.open !== null || nowMs >= (standbys?.failBackMs ?? Infinity) || writer?.selected === null;
+}
+
+function reportWriter(record: ServiceRecord): ServiceChange[] {
+  const { service, health, snapshot, writer: before } = record;
+  record.writer = describeWriter(health, snapshot?.members ?? []);
+  return record.writer ? listWriterChanges(service, before, record.writer) : [];
 }
 
 function followLead(record: ServiceRecord, nowMs: number, facts?: LeadFacts): void {

@@ -7,15 +7,23 @@ import { getWeightScale } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
 import type { PolicyState } from '../../model/status/agent-state.ts';
+import type { WriterReport } from '../../model/status/roles-and-standbys.ts';
 import type { HealthStatus } from './health/check-state.ts';
 import type { ServiceHealth } from './health/service-health.ts';
+
+interface PolicyRecord {
+  readonly service: ServiceConfig;
+  readonly health: ServiceHealth;
+  readonly suspicions: number;
+  readonly writer?: WriterReport | undefined;
+}
 
 /**
  * @param sorry - health status of the sorry server
  * @param toEpochMs - converts monotonic ms to epoch ms
  */
 export function buildPolicyState(
-  { service, health, suspicions }: { service: ServiceConfig; health: ServiceHealth; suspicions: number },
+  { service, health, suspicions, writer }: PolicyRecord,
   sorry: HealthStatus,
   nowMs: number,
   toEpochMs: (monotonicMs: number) => number,
@@ -27,6 +35,7 @@ export function buildPolicyState(
     name: service.name,
     quorum: { state: quorum, since: toEpochMs(quorumSinceMs), ...healthyWeight, needed, hysteresis },
     ...(service.failBack && { standbys: describeStandbys(service, health, toEpochMs) }),
+    ...(writer && { writer }),
     sorry: service.sorry === null ? null : getSorryState(health, sorry),
     failOpen: open === null ? null : { since: toEpochMs(open.sinceMs), realservers: [...open.held] },
     ...(suspicions > 0 && { suspects: { realservers: [...health.suspects], count: suspicions } }),

@@ -2,8 +2,10 @@
  * Decides for each sync group, or instance that has none, whether this director claims the MASTER role, stays, yields or
  * abstains. Only one of two directors can rank lower, so they never step down together.
  */
+
 import type { Address } from '../../model/address.ts';
 import type { Rank } from '../../model/rank.ts';
+import { lacksTrackedRole } from '../../model/status/vrrp-tracker-status.ts';
 import { CONTACT_TIMEOUT_MS, hasAny, type Peer } from '../peer-sync/peer-state.ts';
 import type { Restraint } from '../vrrp/protocol/instance-state.ts';
 import type { Standing } from '../wire/standings.ts';
@@ -108,7 +110,7 @@ function decideRole(view: AgentView, facts: RoleFacts, situation: Situation, pee
   return {
     ...(isMaster ? decideAsMaster(peers, shortfall, stranded) : verdict),
     group,
-    rank: { ...rank, isBarred: states.includes('FAULT') },
+    rank: { ...rank, isBarred: states.includes('FAULT') || situation.reports.some(lacksTrackedRole) },
     standing: { ...tellPeers(view, facts, situation, rests), isLeaving },
     isDegraded: rests || isUnwell(obstacles),
     restraint: { ...choosePriority(view, situation), ...restraint },
@@ -129,7 +131,11 @@ function tellPeers(view: AgentView, { isHeld }: RoleFacts, situation: Situation,
   const names = situation.group.members.map(({ name }) => name);
   if (states.includes('MASTER'))
     return { ...own, isUnproven: names.some((name) => doubts.get(name)?.isQuiet || unproven.has(name)) };
-  const isFree = !own.isUnready && states.every((state) => state === 'BACKUP') && !names.some(isHeld);
+  const isFree =
+    !own.isUnready &&
+    !situation.reports.some(lacksTrackedRole) &&
+    states.every((state) => state === 'BACKUP') &&
+    !names.some(isHeld);
   return { ...own, isUnready: !isFree || rests, isResting: isFree && rests };
 }
 

@@ -2,12 +2,14 @@
  * Decides whether a trial must end before its time, because clients need this director. As long as a peer serves them,
  * lvsctl judges the trial: it can compare the directors and test the paths.
  */
+
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import { findPreviousService } from '../../model/config/find-service.ts';
 import { selectDirectorConfig } from '../../model/config/per-director.ts';
 import { listRouterIds } from '../../model/config/vrrp-router-ids.ts';
 import { memoize } from '../../model/memoize.ts';
 import { findLowerStep, type Rank } from '../../model/rank.ts';
+import { lacksTrackedRole } from '../../model/status/vrrp-tracker-status.ts';
 import type { ServiceRating } from '../checks/health/service-rating.ts';
 import type { UndoCause } from '../config/active-config.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -105,12 +107,12 @@ function describeHarm({ quorum, failure, needsStandbys }: ServiceRating, hadStan
 /** Finds an instance that worked before, and that neither this director nor a peer can serve now. */
 function findFault({ vrrp, wallMs }: AgentView, peerVips: Set<string>, { working }: TrialWatch): UndoCause | undefined {
   const instance = vrrp.instances.find((own) => {
-    if (own.state !== 'FAULT' || wallMs - own.since < FAULT_MS) return false;
+    if ((own.state !== 'FAULT' && !lacksTrackedRole(own)) || wallMs - own.since < FAULT_MS) return false;
     const ids = listRouterIds(own);
     const isPending = own.trackers?.some(({ state }) => state === 'unknown');
     return !isPending && ids.some((id) => working.has(id)) && !ids.some((id) => peerVips.has(id));
   });
-  return instance && { cause: 'fault', reason: `${instance.name} went to FAULT (${instance.cause})` };
+  return instance && { cause: 'fault', reason: `${instance.name} went to ${instance.state} (${instance.cause})` };
 }
 
 function listPeerVips(view: AgentView): Set<string> {

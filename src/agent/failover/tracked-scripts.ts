@@ -13,6 +13,8 @@ export interface TrackedScriptsOptions {
   readonly journal: Journal;
   readonly run: RunScript;
   readonly onChange: () => void;
+  /** Whether a script asks for a role, so that its failure is no fault. */
+  readonly isRole?: (name: string) => boolean;
 }
 
 interface WatchedScript {
@@ -94,10 +96,10 @@ export class TrackedScripts {
   }
 
   #reportChange(name: string, state: TrackerState, problem: string | undefined): void {
-    const { journal, onChange } = this.#options;
+    const { journal, onChange, isRole } = this.#options;
     const cause = problem === undefined ? '' : `: ${problem}`;
     const [message, fields] = [`script ${name} is ${state}${cause}`, { script: name }];
-    if (state === 'down') journal.log('warning', 'tracker.script_down', message, fields);
+    if (state === 'down') journal.log(isRole?.(name) ? 'notice' : 'warning', 'tracker.script_down', message, fields);
     else journal.log('notice', 'tracker.script_up', message, fields);
     onChange();
   }

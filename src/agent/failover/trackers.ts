@@ -38,6 +38,7 @@ export class Trackers {
   readonly #files: TrackedFiles;
   readonly #processes: TrackedProcesses;
   #tracked = NOTHING_TRACKED;
+  #roleScripts: ReadonlySet<string> = new Set();
   #isScheduled = false;
 
   constructor(options: TrackersOptions) {
@@ -46,13 +47,20 @@ export class Trackers {
       options.onTrackerChange();
     };
     this.#options = options;
-    this.#scripts = new TrackedScripts({ ...options, run: options.runScript, onChange });
+    this.#scripts = new TrackedScripts({
+      ...options,
+      run: options.runScript,
+      onChange,
+      isRole: (name) => this.#roleScripts.has(name),
+    });
     this.#files = new TrackedFiles({ ...options, onChange });
     this.#processes = new TrackedProcesses({ ...options, onChange });
   }
 
   configure(stored: StoredConfig | null): void {
     this.#tracked = stored === null ? NOTHING_TRACKED : listTrackedObjects(stored.config, stored.self);
+    const scripts = stored?.config.instances.flatMap(({ track }) => track.scripts) ?? [];
+    this.#roleScripts = new Set(scripts.flatMap(({ name, role }) => (role ? name : [])));
     this.#scripts.configure(this.#tracked.scripts);
     this.#files.configure(this.#tracked.files);
     this.#processes.configure(this.#tracked.processes);

@@ -14,6 +14,7 @@ import { isReservedMark } from '../table/failover-connection-relay.ts';
 import type { FwmarkRule } from '../table/fwmark-rules.ts';
 import type { InstanceRole } from '../table/inactive-master-only-services.ts';
 import { RampPacer } from '../table/ramp-pacer.ts';
+import { withFormerWriters } from '../table/reset-plan.ts';
 import type { TableStatus } from '../table/table-inputs.ts';
 import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
@@ -326,7 +327,8 @@ export class IpvsController {
   async #reconcile(reason: string | null): Promise<void> {
     if (!(await this.#adoptKernelTable())) return;
     this.#desiredServices = this.#buildDesired();
-    const paced = this.#pacer.pace(this.#desiredServices, this.#table.view.entries, this.#options.clock.now());
-    await this.#table.reconcile(paced, reason);
+    const { entries } = this.#table.view;
+    const paced = this.#pacer.pace(this.#desiredServices, entries, this.#options.clock.now());
+    await this.#table.reconcile(withFormerWriters(paced, entries), reason);
   }
 }

@@ -35,7 +35,7 @@ export interface NotificationDispatcherOptions
   readonly runProgram: RunProgram;
   readonly prober: Pick<Prober, 'plan' | 'getState'>;
   readonly drainsItself?: (service: string, realserver: string) => boolean;
-  readonly policies: Pick<ServicePolicies, 'listWithStandbys'>;
+  readonly policies: Pick<ServicePolicies, 'listWithReserves'>;
   /** Lists the trackers whose failure need not change a VRRP state. Returns undefined while that is not known. */
   readonly listAlertingTrackers: () => readonly TrackerState[] | undefined;
   /**
@@ -152,8 +152,8 @@ export class NotificationDispatcher {
   checkConditions(): void {
     const trackers = this.#alerter.isEnabled ? this.#options.listAlertingTrackers() : undefined;
     if (trackers === undefined) return;
-    const standbys = this.#options.policies.listWithStandbys();
-    this.#alerter.onConditions(listConditions(this.#subjects, this.commands.states, trackers, standbys));
+    const services = this.#options.policies.listWithReserves();
+    this.#alerter.onConditions(listConditions(this.#subjects, this.commands.states, trackers, services));
   }
 
   /** Raises an alert for each health status that has changed since the last call. */

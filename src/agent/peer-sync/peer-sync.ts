@@ -27,7 +27,15 @@ const MIN_REPLY_INTERVAL_MS = 200;
 /** What a director tells its peers about its own work. */
 export type DirectorStatus = Pick<
   PeerSyncMessage,
-  'masters' | 'degradedVips' | 'standings' | 'failBacks' | 'relayedVips' | 'announcedVips' | 'isBusy' | 'offersResync'
+  | 'masters'
+  | 'degradedVips'
+  | 'standings'
+  | 'failBacks'
+  | 'writers'
+  | 'relayedVips'
+  | 'announcedVips'
+  | 'isBusy'
+  | 'offersResync'
 >;
 
 export interface PeerSyncOptions extends Omit<SignedTransportOptions, 'onMessage'>, ListSyncOptions {

@@ -8,6 +8,7 @@ import { HealthChecks } from '../checks/health-checks.ts';
 import { PathProber } from '../checks/path-prober.ts';
 import { createViaVipProbe } from '../checks/probes/via-vip-probe.ts';
 import { ServedListeners } from '../checks/served-listeners.ts';
+import { Writers } from '../checks/writers.ts';
 import { ActiveConfig, type ActiveConfigOptions } from '../config/active-config.ts';
 import { type AgentView, takeSnapshot } from '../decisions/agent-view.ts';
 import { listServedServices } from '../decisions/local-instances.ts';
@@ -60,6 +61,7 @@ export class Components {
   readonly isolation = new IsolationTracker();
   readonly roles: RoleKeeper;
   readonly keyRotation: KeyRotator;
+  readonly writers: Writers;
   readonly checks: HealthChecks;
   readonly ipvsController: IpvsController;
   readonly pathProber: PathProber;
@@ -113,6 +115,7 @@ export class Components {
       listTrackers: (own) => this.trackers.listAnnounced(own),
       onChange,
     });
+    this.writers = new Writers({ ...options, listServed: () => this.#listServedServices() });
     this.checks = this.#createChecks(options, events);
     this.ipvsController = this.#createIpvsController(options, events);
     this.pathProber = this.#createPathProber(options);
@@ -148,6 +151,7 @@ export class Components {
     return new HealthChecks({
       ...options,
       overrides: () => this.#overrideStore.all,
+      writers: this.writers,
       readLeads: () => {
         const [view, served] = [takeSnapshot(this.view), this.#listServedServices()];
         return (service) => ({ lead: findLead(view, service), isServed: served.has(service.name) });
@@ -221,6 +225,7 @@ export class Components {
         degradedVips: [...this.roles.degradedVips, ...this.announcer.degradedVips],
         standings: [...this.roles.standings, ...this.announcer.standings],
         failBacks: this.checks.policies.listFailBackNotes(() => this.#listServedServices()),
+        writers: this.writers.notes,
         relayedVips: this.handOvers.relayedVips,
         ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
         ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),

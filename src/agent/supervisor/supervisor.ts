@@ -211,6 +211,7 @@ export class Supervisor {
 
   #onReconciled(): void {
     const { vrrpClient, overrides, blocks, holdManager, handOvers, roles } = this.components;
+    this.#shareWriters();
     vrrpClient.checkLiveness();
     overrides.expire();
     blocks.tick();
@@ -225,8 +226,15 @@ export class Supervisor {
     this.#updateTrial();
   }
 
+  #shareWriters(): void {
+    const { writers, checks, peerSync } = this.components;
+    if (writers.install(checks.policies.listWriters())) peerSync.broadcast();
+    writers.save();
+  }
+
   #onPeerSync(): void {
-    const { roles, keyRotation, resync } = this.components;
+    const { roles, keyRotation, resync, writers, ipvsController } = this.components;
+    if (writers.hasNews()) ipvsController.scheduleReconcile('the directors have news about a writer');
     keyRotation.advance();
     resync.update();
     this.#updateRoles();

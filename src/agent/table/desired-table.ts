@@ -55,6 +55,8 @@ export interface DesiredService {
   readonly fullWeights?: ReadonlyMap<string, number>;
   /** Set while no destination has a weight, and one has no result yet. Those that it replaces then keep serving. */
   readonly awaitsResult?: true;
+  /** Set while a service with `one_writer` has a writer. A destination that has left the configuration is then reset. */
+  readonly hasWriter?: true;
   /** How to drain a destination that is removed from the configuration. */
   readonly drain: { readonly timeoutMs: number; readonly waitForPersistent: boolean };
 }
@@ -113,6 +115,9 @@ export const DEFAULT_POLICY: ServicePolicy = {
   isWaiting: () => false,
   isSuspect: () => false,
   hasFailedBack: false,
+  isSuperseded: () => false,
+  isReplaced: () => false,
+  hasJoinedWithin: () => false,
 };
 
 function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number, inputs: TableInputs): DesiredService {
@@ -140,6 +145,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     ...(resets.length > 0 && { resets }),
     ...(suspects.length > 0 && { suspects }),
     ...(awaitsResult && { awaitsResult }),
+    ...(service.oneWriter && destinations.some(({ weight }) => weight > 0) && { hasWriter: true }),
     ...(scale > 1 && { weightScale: scale }),
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },

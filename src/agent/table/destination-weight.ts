@@ -1,4 +1,5 @@
 /** Decides the weight of one destination, and what happens to its connections. Does no I/O. */
+import { hasRoleCheck } from '../../model/config/roles-and-standbys.ts';
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
 import { findOverride } from '../overrides/weight-override.ts';
@@ -35,13 +36,17 @@ export function decideWeight(
   { isSticky, scale }: Traits,
 ): DestinationWeight {
   const name = getDestinationLabel(service, destination);
+  if (policy.isSuperseded(name)) return { weight: 0, fate: 'reset' };
   const health = getHealth(service.name, name);
   const override = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
   const isDrained = override === 0;
   const isAlive = isUp(service, health) || policy.isFailOpen(name);
-  const fate =
-    (isAlive ? undefined : chooseFailAction(service, health, isSticky, isDrained)) ??
-    chooseFailBackAction(service, destination, policy, isDrained);
+  const failAction = (): 'reset' | 'removed' | undefined =>
+    service.onFail.action === 'reset'
+      ? chooseReset(service, destination, health, policy)
+      : chooseRemoval(service, health, isSticky, isDrained);
+  const hasFailed = !isAlive && health.verdict === 'down' && !health.mayBeHealthy;
+  const fate = (hasFailed ? failAction() : undefined) ?? chooseFailBackAction(service, destination, policy, isDrained);
   if (fate !== undefined)
     return mayWait(service, fate) && defersReset?.(service, destination) ? UNUSED : { weight: 0, fate };
   if (policy.isSorryActive) return yieldToSorryServer(service, isDrained);
@@ -69,15 +74,26 @@ function ramp(fullWeight: number, servedMs: number, { slowStartMs }: ServiceConf
   return { weight: computeRampedWeight(fullWeight, servedMs, slowStartMs), fullWeight };
 }
 
-function chooseFailAction(
+function chooseReset(
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  { forMs, hasFailed, isAway, isSilent, lacksRole }: RealserverHealth,
+  { isReplaced, hasJoinedWithin }: ServicePolicy,
+): 'reset' | undefined {
+  // The sessions of a former primary must end even during its own drain, or there would be two writers.
+  if (!hasFailed || (isAway && !lacksRole)) return undefined;
+  // A primary that only does not answer may still work, and its clients have nowhere else to go.
+  const isPrimary = service.oneWriter || hasRoleCheck(destination);
+  if (isPrimary && isSilent && !isReplaced(getDestinationLabel(service, destination))) return undefined;
+  return forMs >= service.onFail.afterMs || (lacksRole && hasJoinedWithin(forMs)) ? 'reset' : undefined;
+}
+
+function chooseRemoval(
   { onFail: { action, afterMs } }: ServiceConfig,
-  { verdict, forMs, hasFailed, mayBeHealthy, isAway, lacksRole }: RealserverHealth,
+  { forMs }: RealserverHealth,
   isSticky: boolean,
   isDrained: boolean,
-): 'removed' | 'reset' | undefined {
-  if (verdict !== 'down' || mayBeHealthy) return undefined;
-  // The sessions of a former primary must end even during its own drain, or there would be two writers.
-  if (action === 'reset') return hasFailed && forMs >= afterMs && (!isAway || lacksRole) ? 'reset' : undefined;
+): 'removed' | undefined {
   // Keep a drained realserver in the table even if it fails, because its connections continue and the drain's progress
   // is read from the table. Remove it only if weight 0 would not move its clients to another realserver (`isSticky`).
   const isDue = action === 'remove' ? forMs >= afterMs : isSticky;

@@ -51,6 +51,24 @@ export function inventTrigger(target: PlacedDestination, kernel: readonly Servic
   return { ...target, destination: { ...target.destination, port, weight: 0 } };
 }
 
+/** Keeps a writer that has left the configuration in the table until its connections are reset. */
+export function withFormerWriters(
+  desired: readonly DesiredService[],
+  kernel: readonly ServiceEntry[],
+): readonly DesiredService[] {
+  if (!desired.some(({ hasWriter }) => hasWriter)) return desired;
+  const table = new Map(kernel.map((entry) => [serviceKey(entry.service.id), entry.destinations]));
+  const extended = desired.map((own) => {
+    const known = new Set(own.hasWriter ? own.destinations.map(destinationKey) : []);
+    const former = ((own.hasWriter && table.get(serviceKey(own.service.id))) || [])
+      .filter(({ destination, active, inactive }) => active + inactive > 0 && !known.has(destinationKey(destination)))
+      .map(({ destination }) => ({ ...destination, weight: 0 }));
+    if (former.length === 0) return own;
+    return { ...own, destinations: [...own.destinations, ...former], resets: [...(own.resets ?? []), ...former] };
+  });
+  return extended.every((own, index) => own === desired[index]) ? desired : extended;
+}
+
 /** Takes the destinations with these keys out of the table. */
 export function withRemoved(desired: readonly DesiredService[], keys: ReadonlySet<string>): DesiredService[] {
   return desired.map((own) => {

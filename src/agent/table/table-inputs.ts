@@ -15,6 +15,8 @@ export interface RealserverHealth {
   readonly hasFailed?: boolean;
   /** Whether no probe has failed, and it is still in the table. A suspect or a leaving realserver also has weight 0. */
   readonly mayBeHealthy?: boolean;
+  /** Whether its checks fail for lack of an answer. */
+  readonly isSilent?: boolean;
   /** Whether the realserver has drained itself, so that a failed check is no fault. */
   readonly isAway?: boolean;
   /** Whether a role check is not up. */
@@ -34,6 +36,12 @@ export interface ServicePolicy {
   readonly isSuspect: (realserver: string) => boolean;
   /** Whether the service has its quorum without standbys. */
   readonly hasFailedBack: boolean;
+  /** Whether another realserver is the writer (`one_writer`). */
+  readonly isSuperseded: (realserver: string) => boolean;
+  /** Whether another realserver serves in place of this failed one, or has the role. */
+  readonly isReplaced: (realserver: string) => boolean;
+  /** Whether a realserver has begun to serve within this time, or so shortly before that the checks cannot tell. */
+  readonly hasJoinedWithin: (ms: number) => boolean;
 }
 
 /** Health and policies identify a destination by its label (see destination-label.ts), and overrides by its name. */

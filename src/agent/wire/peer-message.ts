@@ -91,6 +91,8 @@ export interface PeerSyncMessage {
   readonly standings?: readonly Standing[];
   /** See checks/fail-back-notes.ts. Absent if there is none, and before release 0.31.0. */
   readonly failBacks?: readonly string[];
+  /** See checks/writers.ts. Absent if there is none. */
+  readonly writers?: readonly string[];
   readonly entries: readonly PeerOverrideEntry[];
 }
 
@@ -123,8 +125,8 @@ const PART_STANDINGS = 14;
 const PART_UNHEARD = 15;
 /** The type code of the optional message part that stands for `isOnTrial`. */
 const PART_TRIAL = 16;
-/** The type code of the optional message part that carries `failBacks`, which is always packed. */
-const PART_FAIL_BACKS = 17;
+/** The type codes of the optional message parts that carry `failBacks` and `writers`, which are always packed. */
+const [PART_FAIL_BACKS, PART_WRITERS] = [17, 18] as const;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
@@ -155,6 +157,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   writeFlag(writer, PART_UNHEARD, message.isRecipientUnheard);
   writeFlag(writer, PART_TRIAL, message.isOnTrial);
   if (message.failBacks?.length) writePacked(writer, PART_FAIL_BACKS, message.failBacks);
+  if (message.writers?.length) writePacked(writer, PART_WRITERS, message.writers);
   if (message.masters.length > masters.length) writePacked(writer, PART_PACKED_MASTERS, message.masters);
   return writer.done();
 }
@@ -246,6 +249,7 @@ type OptionalParts = Pick<
   | 'announcedVips'
   | 'standings'
   | 'failBacks'
+  | 'writers'
 >;
 
 function splitParts(reader: Reader): ReadonlyMap<number, Uint8Array> {
@@ -271,13 +275,14 @@ function readOptionalParts(reader: Reader): OptionalParts & Partial<Pick<PeerSyn
   const masters = readPacked(PART_PACKED_MASTERS);
   const announcedVips = readPacked(PART_ANNOUNCED);
   const standings = readPacked(PART_STANDINGS)?.map(parseStanding);
-  const failBacks = readPacked(PART_FAIL_BACKS);
+  const [failBacks, writers] = [readPacked(PART_FAIL_BACKS), readPacked(PART_WRITERS)];
   const relayedVips = readPacked(PART_PACKED_RELAYED) ?? readTexts(parts.get(PART_RELAYED));
   return {
     ...(masters && { masters }),
     ...(announcedVips && { announcedVips }),
     ...(standings && { standings }),
     ...(failBacks && { failBacks }),
+    ...(writers && { writers }),
     degradedVips: readPacked(PART_PACKED_DEGRADED) ?? readTexts(parts.get(PART_DEGRADED)),
     ...(namesOf === undefined ? {} : { namesOf }),
     ...readFlags(parts),

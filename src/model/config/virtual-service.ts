@@ -78,6 +78,7 @@ const serviceFields = z.object({
   persistence: z.nullable(z.object({ ...persistence.shape, netmask: integer(0, 128) })),
   realservers: z.array(destinationSchema),
   onFail: z.object({ action: z.literal(['quiesce', 'remove', 'reset']), ...onFail.shape }),
+  oneWriter: z.optional(z.literal(true)),
   /** Set if, and only if, the service has standbys. */
   failBack: z.optional(z.object(failBack.shape)),
   /**

@@ -6,7 +6,7 @@
 
 import * as z from 'zod/mini';
 import { addressSchema, type Infer, integer, nameSchema } from './field-schemas.ts';
-import { onFailField, script } from './schema/track-script.ts';
+import { onFailField, roleField, script } from './schema/track-script.ts';
 import { vip } from './schema/vip.ts';
 import { instance, syncGroup, virtualMac } from './schema/vrrp-instance.ts';
 import { track } from './schema/vrrp-track.ts';
@@ -24,7 +24,14 @@ const routerSchema = z.object({
 });
 export type VrrpRouterConfig = Infer<typeof routerSchema>;
 
-const tracked = z.array(z.object({ name: nameSchema, weight: integer(-254, 254), onFail: onFailField.storage.schema }));
+const tracked = z.array(
+  z.object({
+    name: nameSchema,
+    weight: integer(-254, 254),
+    onFail: onFailField.storage.schema,
+    role: roleField.storage.schema,
+  }),
+);
 
 export const instanceSchema = z.object({
   name: nameSchema,

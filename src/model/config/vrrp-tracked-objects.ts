@@ -31,7 +31,7 @@ export function listTrackedObjects(config: Config, director: string): TrackedObj
   };
 }
 
-export function hasHandOverTracker({ track }: InstanceConfig): boolean {
+export function hasTrackerWith(key: 'onFail' | 'role', { track }: InstanceConfig): boolean {
   const { interfaces, scripts, services, files, processes = [] } = track;
-  return [...interfaces, ...scripts, ...services, ...files, ...processes].some(({ onFail }) => onFail !== undefined);
+  return [...interfaces, ...scripts, ...services, ...files, ...processes].some((own) => own[key] !== undefined);
 }

@@ -14,10 +14,10 @@ export const alert = z.object({
   director: z.string(),
   /**
    * The kind of object that changed: a VRRP instance, a sync group, a realserver in a service, a whole service, the
-   * MASTER commands of an instance or sync group, a tracker with `on_fail: hand_over` or of an announcement, or the
-   * standbys of a service. An alert of the kind `test` comes from `lvsctl alert test` and reports no change.
+   * MASTER commands of an instance or sync group, a tracker with `on_fail: hand_over` or of an announcement, the
+   * standbys of a service, or a second writer. An alert of the kind `test` comes from `lvsctl alert test` and reports no change.
    */
-  kind: z.enum(['instance', 'group', 'realserver', 'service', 'command', 'tracker', 'standby', 'test']),
+  kind: z.enum(['instance', 'group', 'realserver', 'service', 'command', 'tracker', 'standby', 'writer', 'test']),
   name: z.string(),
   /** The service, if the alert is about a realserver. */
   service: z.string().nullable(),
@@ -25,7 +25,7 @@ export const alert = z.object({
   from: z.string().nullable(),
   /**
    * The new state: MASTER, BACKUP, FAULT or STOP for an instance or sync group, `up` or `down` for a realserver, a
-   * service or a tracker, `failed` or `ok` for a command, and `serving` or `waiting` for standbys.
+   * service or a tracker, `failed` or `ok` for a command or a writer, and `serving` or `waiting` for standbys.
    */
   to: z.string(),
   /** The cause of the state change, in one sentence. */

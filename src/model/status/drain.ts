@@ -39,12 +39,12 @@ export function countConnections(
  * have a weight, get one as soon as they are needed, or are only suspect.
  */
 export function findServingRealservers({ ipvs, policies }: AgentState, service: string): Set<string> {
-  const { standbys, suspects } = policies?.find(({ name }) => name === service) ?? {};
+  const { standbys, suspects, writer } = policies?.find(({ name }) => name === service) ?? {};
   const found = ipvs.services.filter(({ name }) => name === service).flatMap(({ destinations }) => destinations);
   const weighted = found.flatMap(({ name, port, weight }) =>
     name !== null && weight > 0 ? [name, formatDestinationLabel({ realserver: name, port })] : [],
   );
-  return new Set([...weighted, ...(standbys?.waiting ?? []), ...(suspects?.realservers ?? [])]);
+  return new Set([...weighted, ...((standbys ?? writer)?.waiting ?? []), ...(suspects?.realservers ?? [])]);
 }
 
 /**

@@ -67,6 +67,8 @@ export const EVENT_CODES = {
   'check.self_drain_overdue': 'A realserver has not returned in time after its own drain, so its checks count again.',
   'check.standbys_started': "A service's standbys now get traffic.",
   'check.standbys_ended': "A service's standbys no longer get traffic.",
+  'check.writer_changed': 'Another realserver now gets the connections of a service with `one_writer`.',
+  'check.second_writer': 'A second realserver claims the role in a service with `one_writer`.',
   'check.sorry_started': "A service's traffic now goes to its sorry server.",
   'check.sorry_ended': "A service's traffic no longer goes to its sorry server.",
   'check.vip_path_failed': 'A problem on the director prevents a `via: vip` check from running.',

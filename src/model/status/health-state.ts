@@ -39,8 +39,8 @@ export const checkState = z.object({
 });
 
 /**
- * The parts of a service's state that depend on the health of its realservers: quorum, standbys, sorry server, fail-open
- * and slow start.
+ * The parts of a service's state that depend on the health of its realservers: quorum, writer, standbys, sorry server,
+ * fail-open and slow start.
  */
 export const policyState = z.object({
   name: z.string(),
@@ -64,6 +64,19 @@ export const policyState = z.object({
       failBackAt: z.number().nullable(),
       /** The healthy realservers that wait: standbys, or the others until the fail-back. */
       waiting: z.array(z.string()),
+    })
+    .optional(),
+  /** Present with `one_writer`. */
+  writer: z
+    .object({
+      /** The realserver that gets the connections on this director, if any. */
+      realserver: z.string().nullable(),
+      /** The writer that the directors have last agreed on. It may be failing. */
+      chosen: z.string().nullable(),
+      /** The other realservers that pass their checks. */
+      waiting: z.array(z.string()),
+      /** The other realservers that claim the role too. */
+      claimants: z.array(z.string()),
     })
     .optional(),
   /**

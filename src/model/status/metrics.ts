@@ -166,6 +166,7 @@ const POLICY: readonly Row<PolicyState>[] = [
   ['gauge', 'lvs_service_rising', 'Number of realservers whose weight is still rising gradually (slow start).', ({ rising }) => rising.length],
   ['counter', 'lvs_service_suspicions_total', 'Number of times that a realserver became suspect, and got no new connections.', ({ suspects }) => suspects?.count ?? 0],
   ['gauge', 'lvs_service_standbys_serve', '1 if standbys get the traffic of the service, otherwise 0.', ({ standbys }) => Number(standbys?.since != null)],
+  ['gauge', 'lvs_service_second_writers', 'Number of realservers that claim the role beside the writer (`one_writer`).', ({ writer }) => writer?.claimants.length ?? 0],
   ['gauge', 'lvs_service_sorry_serves', '1 if the sorry server is serving in place of the realservers, otherwise 0.', ({ sorry }) => Number(sorry === 'serves')],
 ];
 
@@ -191,9 +192,9 @@ function buildInstanceFamilies(instances: readonly InstanceState[]): MetricFamil
     Object.entries(byReason).map(([reason, value]) => ({ labels: { vrrp_instance: name, reason }, value })),
   );
   const trackers = instances.flatMap(({ name, trackers: all }) =>
-    all.map(({ kind, name: tracker, isDown }) => ({
+    all.map(({ kind, name: tracker, isDown, role }) => ({
       labels: { vrrp_instance: name, kind, tracker },
-      value: Number(isDown),
+      value: Number(isDown && !role),
     })),
   );
   return [
@@ -211,7 +212,7 @@ function buildInstanceFamilies(instances: readonly InstanceState[]): MetricFamil
     ...buildHmacFamilies(instances),
     gauge(
       'lvs_vrrp_tracker_down',
-      '1 if the tracked interface, script, service or file counts as down, otherwise 0.',
+      '1 if the tracked interface, script, service or file counts as down, otherwise 0. A tracker with `role: true` does not count.',
       trackers,
     ),
   ];

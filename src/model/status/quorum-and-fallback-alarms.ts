@@ -8,16 +8,24 @@ import type { FindingCode } from '../finding-table.ts';
 import { abbreviateNames } from '../repeated-lines.ts';
 import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
-import { listRoleHolders } from './roles-and-standbys.ts';
+import { describeSecondWriters, listRoleHolders } from './roles-and-standbys.ts';
 import { formatSelfDrainNotes } from './self-drains.ts';
 
 export function listPolicyAlarms(policy: PolicyState): Finding[] {
-  const { name, quorum, sorry, failOpen } = policy;
+  const { name, quorum, sorry, failOpen, writer } = policy;
   const alarms: Finding[] = [];
   const add = (code: FindingCode, text: string) => alarms.push(hostFinding(code, text, [], { service: name }));
   for (const text of formatStandbyAlarm(policy)) add('agent.fallback', text);
+  if (writer?.claimants.length) {
+    const hint =
+      'make sure that the database has one primary; to move the clients, run `lvsctl drain` for the wrong one';
+    alarms.push(hostFinding('agent.second_writer', describeSecondWriters(name, writer), hint, { service: name }));
+  }
   if (quorum.state === 'down') {
-    const weights = `the weight of its healthy realservers is ${quorum.alive}, but ${quorum.needed} is required`;
+    const weights =
+      writer?.realserver === null && writer.waiting.length > 0
+        ? `${writer.chosen ?? 'its writer'} cannot be used here, and no other realserver may be the writer yet`
+        : `the weight of its healthy realservers is ${quorum.alive}, but ${quorum.needed} is required`;
     const lost = `service ${name} lost its quorum at ${formatUtcTime(quorum.since)} UTC`;
     add('agent.quorum_lost', `${lost}: ${weights}${SORRY_SERVER_SUFFIXES[sorry ?? 'none'] ?? ''}`);
   } else if (sorry === 'down') add('agent.fallback', `the sorry server of service ${name} is down`);
@@ -55,6 +63,9 @@ export function formatPolicyNotes(state: AgentState): string[] {
   return [
     ...formatSelfDrainNotes(state),
     ...formatRoleNotes(checks),
+    ...policies.flatMap(({ name, writer }) =>
+      writer?.realserver ? `the writer of service ${name} is ${writer.realserver}` : [],
+    ),
     ...policies.flatMap(formatStandbyNote),
     ...policies.flatMap(formatSuspectNotes),
     ...policies.flatMap(formatSlowStartNotes),

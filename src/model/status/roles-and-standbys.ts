@@ -23,6 +23,16 @@ export function findStandbys({ policies }: AgentState, service: string | null): 
   return policies && indexPolicies(policies).get(service ?? '')?.standbys;
 }
 
+export type WriterReport = NonNullable<PolicyState['writer']>;
+
+export function findWriter({ policies }: AgentState, service: string | null): WriterReport | undefined {
+  return policies && indexPolicies(policies).get(service ?? '')?.writer;
+}
+
+export function describeSecondWriters(service: string, { realserver, chosen, claimants }: WriterReport): string {
+  return `service ${service} has a second writer: the role is on ${realserver ?? chosen}, which keeps the connections, and also on ${claimants.join(' and ')}`;
+}
+
 export function isSuspect(
   { policies }: AgentState,
   service: string | null,
@@ -46,6 +56,9 @@ export function explainWaiting(state: AgentState, realserver: string, service: s
   if (findSelfDrain(state, realserver, service)?.isNeeded === false) return 'it has drained itself';
   if (lacksRole(checks)) return 'it does not have the role';
   if (isSuspect(state, service, realserver)) return 'it is suspect until its next probe passes';
+  const writer = findWriter(state, service);
+  if (isListed(writer?.waiting, realserver))
+    return `the service has one writer, which is ${writer?.chosen ?? 'not chosen yet'}`;
   const standbys = findStandbys(state, service);
   if (!isListed(standbys?.waiting, realserver)) return undefined;
   return standbys?.failBackAt == null

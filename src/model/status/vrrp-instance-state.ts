@@ -11,6 +11,8 @@ export const trackerState = z.object({
   weight: z.number().int(),
   /** Set if the director leaves the VIPs to a healthy peer, instead of going to FAULT. */
   onFail: openEnum(['hand_over']).optional(),
+  /** Set if the tracker asks for a role, so that it is no fault while it is down. */
+  role: z.literal(true).optional(),
   /** The state of the tracked object. A file tracker is down while the file exists. */
   state: openEnum(['up', 'down', 'unknown']),
   /** Whether the tracker counts as down. A script with `reverse` counts as down while it succeeds. */

@@ -16,10 +16,24 @@ function describeTrackerState(kind: TrackerState['kind'], state: TrackerState['s
   return state === 'down' ? 'exists' : 'does not exist';
 }
 
-/** Returns an alarm if the tracker counts as down. */
+interface Tracking {
+  readonly trackers?: readonly Pick<TrackerState, 'role' | 'isDown' | 'state'>[] | undefined;
+}
+
+/** Whether an instance cannot be MASTER, because a tracker with `role: true` is down. */
+export function lacksTrackedRole({ trackers = [] }: Tracking): boolean {
+  return trackers.some(({ role, isDown }) => role && isDown);
+}
+
+export function hasTrackedRole({ trackers = [] }: Tracking): boolean {
+  const roles = trackers.filter(({ role }) => role);
+  return roles.length > 0 && roles.every(({ isDown, state }) => !isDown && state !== 'unknown');
+}
+
+/** Returns an alarm if the tracker counts as down, unless it asks for a role. */
 export function formatTrackerAlarm(tracker: TrackerState): string[] {
   const { kind, name, state, isDown, error } = tracker;
-  if (!isDown) return [];
+  if (!isDown || tracker.role) return [];
   const why = error === null ? '' : `: ${error}`;
   const reversed = state === 'up' ? ', which counts as down' : '';
   return [`${kind} ${name} ${describeTrackerState(kind, state)}${reversed}${why}`];

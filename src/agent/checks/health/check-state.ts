@@ -33,6 +33,8 @@ export type ProbeResult =
       readonly isUnsent?: true;
       /** True if the probe failed because its time ran out. */
       readonly isTimeout?: true;
+      /** True if the server has answered, and the answer is wrong. */
+      readonly isDenial?: true;
     };
 
 /**
@@ -77,6 +79,8 @@ export interface CheckState {
    * for five minutes (flap-damping.ts).
    */
   readonly falls: number;
+  /** How many of the latest probes have got a wrong answer, as opposed to none. It stops at 1 + `retries`. */
+  readonly denials?: number;
   /** How many probes have failed. Absent until one has. */
   readonly failures?: number;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
@@ -127,7 +131,13 @@ export function updateCheckState(
   useDamping = true,
 ): CheckState {
   const regularMs = Math.max(startedMs + timing.intervalMs, endedMs);
-  const updated = { ...state, ...getResultFields(state, result), ranMs: startedMs, nextMs: regularMs };
+  const updated = {
+    ...state,
+    ...getResultFields(state, result),
+    ...countDenials(state, timing, result),
+    ranMs: startedMs,
+    nextMs: regularMs,
+  };
   if (timing.suspect) Object.assign(updated, getSuspectFields(state, result, endedMs - startedMs));
   const confirmsStatus = state.verdict === (result.ok ? 'up' : 'down');
   if (confirmsStatus) return { ...updated, contraryResults: 0, lastError: result.ok ? null : result.error };
@@ -149,6 +159,11 @@ function getResultFields(state: CheckState, result: ProbeResult): Partial<CheckS
     return { lastError: result.error, failures: failures + 1, latencyMs: state.latencyMs ?? earlierLatencyMs };
   const { latencyMs, weight = null, certificateUntil } = result;
   return { latencyMs, weight, ...(certificateUntil === undefined ? {} : { certificateUntil }) };
+}
+
+function countDenials({ denials = 0 }: CheckState, { retries }: CheckTiming, result: ProbeResult): Partial<CheckState> {
+  if ('isDenial' in result) return { denials: Math.min(denials + 1, 1 + retries) };
+  return denials === 0 ? {} : { denials: 0 };
 }
 
 function getSuspectFields({ usualMs, doubt }: CheckState, { ok }: ProbeResult, tookMs: number): Partial<CheckState> {

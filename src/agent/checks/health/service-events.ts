@@ -1,4 +1,4 @@
-/** Describes changes of a service's health (fail-open, quorum, standbys, sorry server) as event messages. Does no I/O. */
+/** Describes changes of a service's health (fail-open, quorum, writer, standbys, sorry server) as events. Does no I/O. */
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { abbreviateNames, mergeRepeats } from '../../../model/repeated-lines.ts';
 import type { ServiceHealth, ServiceRules } from './service-health.ts';
@@ -12,6 +12,8 @@ export interface ServiceChange {
     | 'check.quorum_regained'
     | 'check.standbys_started'
     | 'check.standbys_ended'
+    | 'check.writer_changed'
+    | 'check.second_writer'
     | 'check.sorry_started'
     | 'check.sorry_ended';
   readonly level: 'warning' | 'notice';

@@ -7,10 +7,12 @@
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { HealthStatus } from './check-state.ts';
 import { type FailOpenRules, type FailOpenState, INITIAL_FAIL_OPEN_STATE, updateFailOpen } from './fail-open.ts';
+import { updateWriter, type WriterFacts, type WriterState } from './one-writer.ts';
 import { type Quorum, updateQuorum } from './quorum.ts';
+import type { ServiceMember } from './service-member.ts';
 import { evaluateHealthyWeight, type HealthyWeight } from './service-tracker.ts';
 import { type Lead, type ServingStandbys, updateStandbys } from './standbys.ts';
-import { chooseSuspects, type Doubt } from './suspects.ts';
+import { chooseSuspects } from './suspects.ts';
 
 export interface ServiceHealth {
   /** The quorum according to the health checks. Notify commands, events and the reported state follow this value. */
@@ -26,7 +28,9 @@ export interface ServiceHealth {
   readonly failOpen: FailOpenState;
   /** null unless standbys serve. */
   readonly standbys: ServingStandbys | null;
-  /** The realservers that could serve, but wait: the standbys, or the normal ones until the fail-back. */
+  /** Present with `one_writer`. */
+  readonly writer?: WriterState | undefined;
+  /** The realservers that could serve, but wait: standbys, the normal ones until the fail-back, or spare writers. */
   readonly waiting: ReadonlySet<string>;
   /** The serving realservers that get no new connections at the moment. Nothing else depends on them. */
   readonly suspects: ReadonlySet<string>;
@@ -34,42 +38,6 @@ export interface ServiceHealth {
   readonly isSorryActive: boolean;
   /** The realservers that receive connections, each with the time at which it started to receive them. */
   readonly servingSince: ReadonlyMap<string, number>;
-}
-
-/** The state of one realserver, as input for computing the health of its service. */
-export interface ServiceMember {
-  readonly name: string;
-  /** The result of the ordinary checks. */
-  readonly verdict: HealthStatus;
-  /** The result of the role checks, if it has any. */
-  readonly role?: HealthStatus;
-  /** Set if each role check has passed a probe, and is not only presumed up. */
-  readonly hasShownRole?: true;
-  /** Why a role check is down. Absent until a probe has failed. */
-  readonly roleError?: string;
-  readonly isStandby?: true;
-  readonly doubt?: Doubt;
-  /** Set if it is down after its own drain, which is no fault. */
-  readonly isAway?: true;
-  /**
-   * True if the realserver is assumed to be down because it had weight 0 in the kernel when the agent started. No check
-   * has confirmed this yet.
-   */
-  readonly isPresumed: boolean;
-  /** True if the realserver is up only because of its earlier state, and has not yet passed each of its checks. */
-  readonly isPresumedUp: boolean;
-  /** True if the realserver is down, but has passed the latest probe of each check that is down. */
-  readonly isRecovering: boolean;
-  /**
-   * True if the realserver is down because a `file` check fails, or is away. That happens on purpose, so it does not
-   * count towards fail-open.
-   */
-  readonly isDeliberate: boolean;
-  readonly sinceMs: number;
-  /** The weight that the realserver has when it is healthy. It is 0 if the realserver is drained. */
-  readonly weight: number;
-  /** Why the realserver is down. It is null if the realserver is not down, or is only presumed down. */
-  readonly error: string | null;
 }
 
 export interface ServiceRules {
@@ -84,7 +52,12 @@ export interface ServiceRules {
   /** Set while the standbys would be a second writer beside the normal realservers of a peer. */
   readonly defersStandbys?: boolean;
   readonly allowsSuspects?: boolean;
+  /** Present with `one_writer`. */
+  readonly writer?: WriterFacts | undefined;
 }
+
+/** Added to the window of the checks. A director that still has its clients by then has no peer to leave them to. */
+export const WITHDRAWAL_MS = 6_000;
 
 const NO_REALSERVERS: ReadonlySet<string> = new Set();
 
@@ -132,14 +105,16 @@ export function updateServiceHealth(
   // therefore regained only through probes that have passed.
   const isHealthy = (member: ServiceMember): boolean =>
     isUp(member) && !(member.isPresumedUp && before.quorum === 'down');
-  const healthyWeight = sumWeights(undrained, isHealthy);
+  const chosen = chooseWriter(before, rules, members, { isUp, isServing }, nowMs);
+  const weigh = (isAlive: MemberTest): HealthyWeight => limitToWriter(sumWeights(undrained, isAlive), chosen?.writer);
+  const healthyWeight = weigh(isHealthy);
   const quorum = updateQuorum(before.quorum, healthyWeight, rules.quorum);
-  const servingQuorum = updateQuorum(before.servingQuorum, sumWeights(undrained, isServing), rules.quorum);
+  const servingQuorum = updateQuorum(before.servingQuorum, weigh(isServing), rules.quorum);
   // A sorry server without a check result is not activated. If it is already active, it stays active until its check
   // fails.
   const canServe = sorry === 'up' || (sorry === 'unknown' && before.isSorryActive);
   const isSorryActive = rules.hasSorry && servingQuorum === 'down' && canServe;
-  const { standbys, waiting } = takeTurns(before, rules, members, { isUp, isServing }, nowMs);
+  const { standbys, waiting } = chosen ?? takeTurns(before, rules, members, { isUp, isServing }, nowMs);
   const serving = isSorryActive ? [] : undrained.filter((member) => isServing(member) && !waiting.has(member.name));
   // Skip slow start for a realserver that stays in service despite failing checks (fail-open). The check is then
   // assumed to be at fault, so the realserver needs no time to warm up.
@@ -152,6 +127,7 @@ export function updateServiceHealth(
     healthyWeight,
     failOpen,
     standbys,
+    ...(chosen && { writer: chosen.writer }),
     waiting,
     suspects: rules.allowsSuspects && failOpen.open === null ? new Set(chooseSuspects(serving)) : NO_REALSERVERS,
     isSorryActive,
@@ -173,6 +149,30 @@ export function isFailingNormal({ isStandby, weight, error, role }: ServiceMembe
 }
 
 type MemberTest = (member: ServiceMember) => boolean;
+type MemberTests = Readonly<Record<'isUp' | 'isServing', MemberTest>>;
+
+function chooseWriter(
+  before: ServiceHealth,
+  { writer: facts, failOpen }: ServiceRules,
+  members: readonly ServiceMember[],
+  { isUp, isServing }: MemberTests,
+  nowMs: number,
+): Pick<ServiceHealth, 'standbys' | 'waiting' | 'writer'> | undefined {
+  if (facts === undefined || before.writer === undefined) return undefined;
+  const usable = listEligible(members)
+    .filter(isServing)
+    .toSorted((a, b) => Number(isUp(b)) - Number(isUp(a)));
+  const patienceMs = failOpen.windowMs + WITHDRAWAL_MS;
+  const writer = updateWriter(before.writer, { ...facts, members, usable, patienceMs }, nowMs);
+  const waiting = usable.filter(({ id }) => id !== writer.selected || writer.awaits !== undefined);
+  return { writer, standbys: null, waiting: new Set(waiting.map(({ name }) => name)) };
+}
+
+/** Without a writer, healthy realservers serve nobody. */
+function limitToWriter(weight: HealthyWeight, writer: WriterState | undefined): HealthyWeight {
+  if (writer?.selected !== null) return weight;
+  return { alive: 0, undecided: writer.awaits === 'results' ? weight.alive + weight.undecided : 0 };
+}
 
 /**
  * Whether the standbys make fail-open needless. Normal realservers that are recovering count as up, so that the traffic
@@ -187,7 +187,7 @@ function takeTurns(
   before: ServiceHealth,
   { quorum, failBackAfterMs, failOpen, lead, defersStandbys }: ServiceRules,
   all: readonly ServiceMember[],
-  { isUp, isServing }: { readonly isUp: MemberTest; readonly isServing: MemberTest },
+  { isUp, isServing }: MemberTests,
   nowMs: number,
 ): Pick<ServiceHealth, 'standbys' | 'waiting'> {
   if (failBackAfterMs === undefined) return { standbys: null, waiting: NO_REALSERVERS };

@@ -1,14 +1,8 @@
 /** Rates how well this director can serve one service, so that it can be compared with its peers. Does no I/O. */
 
 import { updateQuorum } from './quorum.ts';
-import {
-  hasRole,
-  isFailingNormal,
-  listEligible,
-  type ServiceHealth,
-  type ServiceMember,
-  type ServiceRules,
-} from './service-health.ts';
+import { hasRole, isFailingNormal, listEligible, type ServiceHealth, type ServiceRules } from './service-health.ts';
+import type { ServiceMember } from './service-member.ts';
 
 export interface ServiceRating {
   /**
@@ -45,12 +39,12 @@ export const INACTIVE_RATING: ServiceRating = {
 };
 
 export function rateService(
-  { failOpen, quorum, servingQuorum, standbys }: ServiceHealth,
+  { failOpen, quorum, servingQuorum, standbys, writer }: ServiceHealth,
   rules: Pick<ServiceRules, 'quorum' | 'failOpen'>,
   members: readonly ServiceMember[],
 ): ServiceRating {
   const undrained = listEligible(members).filter(({ isStandby }) => !isStandby || standbys !== null);
-  const up = undrained.filter((member) => member.verdict === 'up' && hasRole(member));
+  const up = writer?.selected === null ? [] : undrained.filter((member) => member.verdict === 'up' && hasRole(member));
   const passing = up.filter(({ isPresumedUp }) => !isPresumedUp);
   const hasQuorum = (some: readonly ServiceMember[]): boolean => {
     const alive = some.reduce((sum, { weight }) => sum + weight, 0);

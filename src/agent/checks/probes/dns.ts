@@ -76,6 +76,7 @@ function evaluateResponse(
     }
     const problem = findAnswerProblem(answer, check);
     if (problem !== undefined) onMismatch(answer);
+    current.isDenial = true;
     current.settle(problem === undefined ? undefined : `${describeTarget(spec)} ${problem}`);
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;

@@ -11,8 +11,11 @@ import { runAttempt } from './probe-attempt.ts';
 const pendingStats = new Map<string, Promise<string | undefined>>();
 
 export function runFileProbe(spec: ProbeSpec, path: string, signal: AbortSignal): Promise<ProbeResult> {
-  return runAttempt({ ...spec, address: path }, signal, ({ settle }) => {
-    void statOnce(path).then(settle);
+  return runAttempt({ ...spec, address: path }, signal, (attempt) => {
+    void statOnce(path).then((problem) => {
+      attempt.isDenial = true;
+      attempt.settle(problem);
+    });
     return () => {};
   });
 }

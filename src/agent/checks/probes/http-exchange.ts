@@ -37,6 +37,7 @@ export function exchangeHttp(
     (head) => {
       if (head.status === expected.drainingStatus) attempt.isDraining = true;
       statusError = findStatusProblem(expected, head);
+      if (statusError !== undefined) attempt.isDenial = true;
       attempt.stage = 'while reading the body';
     },
     (part) => body.add(part),
@@ -48,6 +49,7 @@ export function exchangeHttp(
     else if (body.isTooLong) fail(`sent a body of more than ${MAX_BODY_BYTES} bytes`);
     else if (reader.isComplete) {
       const mismatch = body.findMismatch();
+      attempt.isDenial = true;
       if (mismatch === undefined) settle();
       else fail(mismatch);
     } else if (body.isEnough) settle();

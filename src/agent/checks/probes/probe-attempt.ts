@@ -12,6 +12,8 @@ export interface Attempt {
   stage: string;
   /** Set this before the probe passes, if the server has asked for a drain. */
   isDraining?: true;
+  /** Set this if a failure would be the server's answer, and not its silence. */
+  isDenial?: true;
   /**
    * Ends the probe. Only the first call has an effect.
    * @param error - undefined if the probe passed
@@ -52,15 +54,10 @@ export function runAttempt(
       signal.removeEventListener('abort', abort);
       close?.();
       const latencyMs = now() - started;
-      if (error === undefined) resolve(toSuccess(latencyMs, current));
-      else
-        resolve({
-          ok: false,
-          latencyMs,
-          error,
-          ...(isUnsent ? { isUnsent } : {}),
-          ...(isTimeout ? { isTimeout } : {}),
-        });
+      const flags = { ...(isUnsent && { isUnsent }), ...(isTimeout && { isTimeout }) };
+      resolve(
+        error === undefined ? toSuccess(latencyMs, current) : { ...toFailure(latencyMs, error, current), ...flags },
+      );
     }
     signal.addEventListener('abort', abort, { once: true });
     if (signal.aborted) {
@@ -74,6 +71,10 @@ export function runAttempt(
 
 function toSuccess(latencyMs: number, { isDraining }: Attempt): ProbeResult {
   return isDraining ? { ok: true, latencyMs, isDraining } : { ok: true, latencyMs };
+}
+
+function toFailure(latencyMs: number, error: string, { isDenial }: Attempt): ProbeResult {
+  return { ok: false, latencyMs, error, ...(isDenial && { isDenial }) };
 }
 
 function formatTimeout(spec: ProbeSpec, stage: string): string {

@@ -45,5 +45,7 @@ export async function runScriptProbe(
   const latencyMs = performance.now() - started;
   if (setsWeight && exitCode !== null && exitCode >= FIRST_WEIGHT_EXIT_CODE)
     return { ok: true, latencyMs, weight: exitCode - FIRST_WEIGHT_EXIT_CODE };
-  return problem === undefined ? { ok: true, latencyMs } : { ok: false, latencyMs, error: problem };
+  if (problem === undefined) return { ok: true, latencyMs };
+  // Programs such as psql and curl use higher codes if they get no answer.
+  return { ok: false, latencyMs, error: problem, ...(exitCode === 1 && { isDenial: true }) };
 }

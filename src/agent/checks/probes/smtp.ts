@@ -62,6 +62,7 @@ function runDialogue(spec: ProbeSpec, helo: string, attempt: RawAttempt): void {
   socket.on('data', (data: Buffer) => {
     const reply = reader.push(data);
     if (reply === undefined || step === undefined) return;
+    if (typeof reply !== 'string' && reply.code !== step.expected) attempt.isDenial = true;
     if (typeof reply === 'string') fail(`${reply} (${step.stage})`);
     else if (reply.code === step.expected) next();
     else fail(`answered ${`${reply.code} ${reply.text.slice(0, MAX_SHOWN_CHARACTERS)}`.trim()} ${step.context}`);

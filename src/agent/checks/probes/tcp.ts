@@ -35,7 +35,11 @@ function connectOnly(spec: ProbeSpec, connector: TcpConnector, signal: AbortSign
       { address: address as Address, port, from, mark },
       {
         onConnected: () => current.settle(),
-        onError: (code, isUnsent) => current.settle(formatSocketError(spec, { code }, current.stage), isUnsent),
+        onError: (code, isUnsent) => {
+          // A role check without a request asks whether the port is open.
+          if (check.role && code === 'ECONNREFUSED') current.isDenial = true;
+          current.settle(formatSocketError(spec, { code }, current.stage), isUnsent);
+        },
       },
     );
     return () => pending.close();
@@ -64,6 +68,7 @@ function exchangeBytes(spec: ProbeSpec, check: TcpCheck, stream: ProbeConnection
   stream.on('data', (data: Buffer) => {
     reply = Buffer.concat([reply, data], Math.min(reply.length + data.length, MAX_REPLY_BYTES));
     if (reply.includes(expected)) return attempt.settle();
+    attempt.isDenial = true;
     attempt.stage = `expected ${formatBytes(expect)}, received ${formatReply(reply, secrets)}`;
     if (reply.length === MAX_REPLY_BYTES)
       attempt.settle(`${describeTarget(spec)} sent ${MAX_REPLY_BYTES} bytes without a match (${attempt.stage})`);

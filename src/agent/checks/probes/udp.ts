@@ -29,9 +29,10 @@ export function runUdpProbe(
     kind: 'udp',
     request: Buffer.from(check.sendHex, 'hex'),
     passesOnTimeout,
-    onData: (bytes, { settle }) => {
+    onData: (bytes, attempt) => {
       const mismatch = findMismatch(check, Buffer.from(bytes));
-      settle(mismatch && `${describeTarget(spec)} answered ${mismatch}`);
+      attempt.isDenial = true;
+      attempt.settle(mismatch && `${describeTarget(spec)} answered ${mismatch}`);
     },
   });
 }

@@ -36,6 +36,7 @@ function formatAlertMessage(
 ): string {
   if (kind === 'test') return `test alert from ${director}: ${cause}`;
   if (kind === 'command') return `${name} on ${director}: ${cause}`;
+  if (kind === 'writer') return `on ${director}: ${cause}`;
   if (kind === 'standby') return `the standbys of service ${name} are ${to} on ${director}: ${cause}`;
   const location = kind === 'realserver' ? `in service ${service} on ${director}` : `on ${director}`;
   const subject = kind === 'group' ? `sync group ${name}` : kind === 'service' ? `service ${name}` : name;

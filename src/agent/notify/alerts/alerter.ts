@@ -44,6 +44,7 @@ const CONDITION_STATES = {
   command: { bad: 'failed', good: 'ok' },
   tracker: { bad: 'down', good: 'up' },
   standby: { bad: 'serving', good: 'waiting' },
+  writer: { bad: 'failed', good: 'ok' },
 } as const;
 
 /** Limits a test, for which an operator is waiting, if the mail server has a longer timeout. */

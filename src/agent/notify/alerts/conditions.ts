@@ -8,27 +8,27 @@ import {
   listMasterFailures,
 } from '../../../model/status/notify-commands.ts';
 import type { NotifyState } from '../../../model/status/notify-state.ts';
-import type { ServiceHealth } from '../../checks/health/service-health.ts';
+import { describeSecondWriters } from '../../../model/status/roles-and-standbys.ts';
+import type { ServiceWithReserves } from '../../checks/service-health-evaluator.ts';
 import { toSubjectKey, type VrrpSubject } from '../instances-and-sync-groups.ts';
 import { hasCommands } from '../scripts/notifier.ts';
 import type { Condition } from './alerter.ts';
 
 /**
  * @param trackers - those with `on_fail: hand_over`, and those of the announcements
- * @param standbys - the health of each service that has standbys
  */
 export function listConditions(
   subjects: readonly VrrpSubject[],
   commands: readonly NotifyState[],
   trackers: readonly TrackerState[],
-  standbys: ReadonlyMap<string, ServiceHealth>,
+  services: readonly ServiceWithReserves[],
 ): Condition[] {
   const byName = new Map(commands.map((own) => [`${own.kind.toUpperCase()} ${own.name}`, own]));
   const watched = subjects.filter((subject) => subject.alert && hasCommands(subject));
   return [
     ...watched.map((own) => describeCommands(own, byName.get(toSubjectKey(own)))),
     ...trackers.map(describeTracker),
-    ...[...standbys].map(([name, health]) => describeStandbys(name, health)),
+    ...services.map((own) => (own.service.oneWriter ? describeWriter(own) : describeStandbys(own))),
   ];
 }
 
@@ -47,7 +47,18 @@ function describeTracker({ kind, name, state, isDown, error }: TrackerState): Co
   return { kind: 'tracker', name: `${kind} ${name}`, isBad: state === 'unknown' ? undefined : isDown, cause };
 }
 
-function describeStandbys(name: string, { standbys, quorum }: ServiceHealth): Condition {
+function describeWriter({ service: { name }, writer }: ServiceWithReserves): Condition {
+  if (writer?.claimants.length)
+    return { kind: 'writer', name, isBad: true, cause: describeSecondWriters(name, writer) };
+  return {
+    kind: 'writer',
+    name,
+    isBad: writer?.realserver ? false : undefined,
+    cause: `service ${name} has one writer again`,
+  };
+}
+
+function describeStandbys({ service: { name }, health: { standbys, quorum } }: ServiceWithReserves): Condition {
   const cause = standbys === null ? 'they get no new connections' : 'too few of its other realservers can serve';
   return { kind: 'standby', name, isBad: quorum === 'unknown' ? undefined : standbys !== null, cause };
 }

@@ -36,6 +36,7 @@ export const alertKindSchema = z.literal([
   'command',
   'tracker',
   'standby',
+  'writer',
   'test',
 ]);
 

@@ -25,13 +25,14 @@ export interface ReportSources {
 export function reportInstance(instance: Instance, sources: ReportSources): InstanceReport {
   const { router, receiver, authenticator, sockets, routes, nowMs, offsetMs } = sources;
   const trackers = listTrackerStatuses(instance.setup, router.around).map(
-    ({ kind, name, weight, state, isDown, onFail }): TrackerReport => ({
+    ({ kind, name, weight, state, isDown, onFail, role }): TrackerReport => ({
       kind,
       name,
       weight,
       state,
       isDown,
       ...(onFail && { onFail }),
+      ...(role && { role }),
     }),
   );
   const { name } = instance.setup;

@@ -18,9 +18,8 @@ export function applyTracking(draft: RouterDraft): void {
   const groupFaults = listGroupFaults(members);
   for (const { instance, eligibility } of members) {
     const { name, syncGroup } = instance.setup;
-    const { priority, waitingFor, faults: own } = eligibility;
-    if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
-    if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
+    const { faults: own } = eligibility;
+    applyEligibility(draft, instance, eligibility);
     const restraintChange = findRestraintChange(instance, draft.around.restraints);
     if (restraintChange !== undefined) draft.dispatch(name, restraintChange);
     if (syncGroup !== null && draft.scope?.skipsGroups) continue;
@@ -28,6 +27,19 @@ export function applyTracking(draft: RouterDraft): void {
     if (instance.faults.join() !== faults.join())
       draft.dispatch(name, { type: 'faults', faults, canServe: canServe(instance.setup, draft) });
   }
+}
+
+function applyEligibility(
+  draft: RouterDraft,
+  instance: Instance,
+  { priority, waitingFor, lostRole }: Eligibility,
+): void {
+  const { name } = instance.setup;
+  if (instance.priority !== priority) draft.dispatch(name, { type: 'priority', priority });
+  if (instance.waitingFor !== waitingFor) draft.dispatch(name, { type: 'gate', waitingFor });
+  // There is no hand-over, because clients must not reach a former primary.
+  if (instance.state === 'MASTER' && lostRole !== undefined)
+    draft.dispatch(name, { type: 'demote', cause: lostRole, yielded: false, isAtOnce: true });
 }
 
 /** Returns, by sync group, the faults of the members that have none of their own. */

@@ -29,12 +29,21 @@ export function evaluateTrackers(setup: InstanceSetup, tracked: TrackedState, no
       ...listVirtualMacFaults(setup, tracked),
       ...trackers.filter(isFault).map(formatTrackerFault),
     ],
-    ...evaluateStartGate(setup, trackers, tracked, nowMs),
+    ...(evaluateRoles(trackers) ?? evaluateStartGate(setup, trackers, tracked, nowMs)),
   };
 }
 
-function isFault({ weight, isDown, onFail }: TrackerStatus): boolean {
-  return weight === 0 && isDown && onFail === undefined;
+/** A role without a result makes no MASTER, and ends none. */
+function evaluateRoles(trackers: readonly TrackerStatus[]): Omit<Eligibility, 'priority' | 'faults'> | undefined {
+  const denied = trackers.find(({ role, isDown }) => role && isDown);
+  const missing = denied ?? trackers.find(({ role, state }) => role && state === 'unknown');
+  if (missing === undefined) return undefined;
+  const waitingFor = `the role (${missing.kind} ${missing.name})`;
+  return { waitingFor, opensAtMs: null, ...(denied && { lostRole: `it no longer has ${waitingFor}` }) };
+}
+
+function isFault({ weight, isDown, onFail, role }: TrackerStatus): boolean {
+  return weight === 0 && isDown && onFail === undefined && !role;
 }
 
 function formatTrackerFault({ kind, name, reverse }: TrackerStatus): string {

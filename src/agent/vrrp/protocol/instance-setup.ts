@@ -102,6 +102,8 @@ export interface Tracker {
   readonly reverse: boolean;
   /** If set, the tracker causes no FAULT. The supervisor moves the role (decisions/roles.ts). */
   readonly onFail?: 'hand_over' | undefined;
+  /** If set, the tracker causes no FAULT, but the instance can be MASTER only while it is up. */
+  readonly role?: true | undefined;
   /** The state assumed until the first result. If absent, the instance waits for that result. */
   readonly start?: 'up' | 'down';
   /** Set for a script that may need longer for its first result than the instance usually waits. */

@@ -189,7 +189,7 @@ export type InstanceEvent =
   | { readonly type: 'promote' }
   /** Cancels this member's hand-over, because its sync group is becoming MASTER again. */
   | { readonly type: 'go-on'; readonly cause: string }
-  | { readonly type: 'demote'; readonly cause: string; readonly yielded: boolean }
+  | { readonly type: 'demote'; readonly cause: string; readonly yielded: boolean; readonly isAtOnce?: true }
   /** Requested hand-over. If no peer takes over by `deadlineMs`, the instance stays MASTER. */
   | { readonly type: 'hand-over'; readonly cause: string; readonly deadlineMs: number }
   /**

@@ -3,10 +3,18 @@
  * marked "Extension".
  */
 import { type Address, compareAddresses } from '../../../model/address.ts';
-import { cancelHandOver, checkHandOverTimeout, handOver, stepDownFor } from './hand-over.ts';
+import { cancelHandOver, checkHandOverTimeout, handOver, leaveMaster, stepDownFor } from './hand-over.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
 import { ANSWER_WAIT_MS, getAdvertisedPriority } from './restraints.ts';
-import { announce, chain, getVipLifetimeSeconds, noEffects, postponeAnnouncement, send } from './state-transitions.ts';
+import {
+  announce,
+  chain,
+  getVipLifetimeSeconds,
+  noEffects,
+  postponeAnnouncement,
+  resign,
+  send,
+} from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
 /** An older tie belongs to an earlier contest. */
@@ -207,8 +215,9 @@ function nextOnGrid(atMs: number, intervalMs: number, nowMs: number): number {
  * Makes a MASTER give up its role. If a hand-over is already running, it continues with its original cause, but now
  * releases the VIPs even if no peer takes over.
  */
-export function demoteMaster(instance: Instance, { cause, yielded }: EventOf<'demote'>, nowMs: number): Step {
+export function demoteMaster(instance: Instance, { cause, yielded, isAtOnce }: EventOf<'demote'>, nowMs: number): Step {
   const { handingOver } = instance;
+  if (isAtOnce) return chain(resign(instance, nowMs), (next) => leaveMaster(next, handingOver, nowMs, cause));
   if (handingOver !== null) return noEffects({ ...instance, handingOver: { ...handingOver, otherwise: 'let-go' } });
   return handOver(instance, { towards: 'BACKUP', cause, yielded, otherwise: 'let-go' }, nowMs);
 }

@@ -145,20 +145,25 @@ function getFirstResultTime(timeoutMs: number): Pick<Tracker, 'firstResultMs'> {
 function resolveTrackers(config: VrrpConfig, { track }: InstanceConfig): InstanceSetup['track'] {
   const toTracker = (
     name: string,
-    { weight, onFail }: Pick<Tracker, 'weight' | 'onFail'>,
+    { weight, onFail, role }: Pick<Tracker, 'weight' | 'onFail' | 'role'>,
     reverse = false,
   ): Tracker => ({
     name,
     weight,
     reverse,
     ...(onFail && { onFail }),
+    ...(role && { role }),
   });
   const scripts = new Map(config.scripts.map((script) => [script.name, script]));
   return {
     interfaces: track.interfaces.map((own) => toTracker(own.name, own)),
     scripts: track.scripts.map((script): Tracker => {
       const { reverse = false, start = 'unknown', timeoutMs = 0 } = scripts.get(script.name) ?? {};
-      return { ...script, reverse, ...(start === 'unknown' ? getFirstResultTime(timeoutMs) : { start }) };
+      return {
+        ...script,
+        reverse,
+        ...(start === 'unknown' || script.role ? getFirstResultTime(timeoutMs) : { start }),
+      };
     }),
     services: track.services.map((own) => toTracker(own.name, own)),
     files: track.files.map((own) => toTracker(own.path, own)),

@@ -50,6 +50,8 @@ export interface Eligibility {
   readonly priority: number;
   readonly faults: readonly string[];
   readonly waitingFor: string | null;
+  /** Why a MASTER must step down although it has no fault. */
+  readonly lostRole?: string;
   /**
    * The next time at which a reason for waiting expires without any further event, or null if there is no such time.
    * Other reasons may still prevent the instance from becoming MASTER after that time.

@@ -22,6 +22,7 @@ const SECTION_COMMENTS: Readonly<Record<string, string>> = {
   sync_groups: 'These instances are always MASTER on the same director.',
   bgp: "The directors' AS number, their router, and a VIP outside their networks.",
   sync: 'The directors copy their connections to each other on this interface, by multicast.',
+  ipvs: 'A quiet session must stay known until the first TCP keepalive, which comes after 2 hours.',
   check_defaults: 'The timing of all health checks.',
   services: '`listen` is a VIP and a port. A realserver that fails the checks gets no new connections.',
 };

@@ -14,6 +14,8 @@ export const TEMPLATES = {
   'proxy-pair': { purpose: 'one VIP for HAProxy or nginx on two hosts', example: 'proxy-pair' },
   'kubernetes-api': { purpose: 'the API servers of a Kubernetes cluster', example: 'kubernetes-api', hostPrefix: 'cp' },
   postgres: { purpose: 'the primary of a PostgreSQL cluster with Patroni', example: 'postgres', hostPrefix: 'db' },
+  redis: { purpose: 'the primary of Redis servers with Sentinel', example: 'redis', hostPrefix: 'db' },
+  galera: { purpose: 'one writer of a MariaDB Galera cluster', example: 'galera', hostPrefix: 'db' },
   dns: { purpose: 'DNS servers, over UDP and TCP', example: 'dns', hostPrefix: 'ns' },
   'cloud-address': { purpose: "an address that a cloud provider's API moves", example: 'cloud-address' },
   bgp: { purpose: 'three active directors behind a BGP router', example: 'bgp' },

@@ -19,7 +19,7 @@ import {
 import { findMaintenanceDrains } from '../../steps/drain/maintenance-drains.ts';
 import { type BatchSize, getBatchSize } from '../../steps/run/batch-size.ts';
 import { findExternalVipRisks } from '../../steps/take-out/external-vip-holders.ts';
-import { findRoleObjections, rankByRole } from './role-holders.ts';
+import { findRoleObjections, findTrackedRoleObjections, rankByRole } from './role-holders.ts';
 import { findMaintenanceObjections, findMaintenanceWithdrawals } from './withdraw-for-maintenance.ts';
 
 export interface MaintainedHost {
@@ -89,7 +89,10 @@ export function chooseNextBatch(
   const hosts: MaintainedHost[] = [];
   for (const host of waiting) {
     if (hosts.length >= size || (hosts.length > 0 && host.isDirector)) break;
-    const roles = findRoleObjections(states, listDrainTargets([host]));
+    const roles = [
+      ...findRoleObjections(states, listDrainTargets([host])),
+      ...findTrackedRoleObjections(states, host.name),
+    ];
     const objections =
       roles.length > 0 ? roles : findDrainObjections(config, states, listDrainTargets([...hosts, host]));
     if (objections.length > 0) return { hosts, objections };
@@ -147,6 +150,7 @@ export function sortForMaintenance(hosts: readonly MaintainedHost[], states: rea
   const rank = ({ name, isDirector, drainTarget }: MaintainedHost): number => {
     if (!isDirector) return alreadyDrained.has(name) ? 0 : 1 + (drainTarget ? rankByRole(states, drainTarget) : 1);
     if (withdrawn.has(name)) return 4;
+    if (findTrackedRoleObjections(states, name).length > 0) return Number.MAX_SAFE_INTEGER;
     return 5 + countServingRoles(states.find(({ director }) => director === name));
   };
   const ranks = new Map(hosts.map((host) => [host, rank(host)]));

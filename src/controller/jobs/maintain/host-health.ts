@@ -102,7 +102,7 @@ export function listExcusedTrackers(states: readonly AgentState[], director: str
 
 export function listServingTrackers(state: AgentState): { readonly key: string; readonly isDown: boolean }[] {
   return listOwnedTrackers(state).flatMap((own) =>
-    own.isServing ? { key: toTrackerKey(own), isDown: own.tracker.isDown } : [],
+    own.isServing && !own.tracker.role ? { key: toTrackerKey(own), isDown: own.tracker.isDown } : [],
   );
 }
 

@@ -1,7 +1,14 @@
 /** Keeps the only holder of a role, such as a database primary, out of a maintenance. Does no I/O. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../../model/status/drain.ts';
-import { findStandbys, isListed, lacksRole, listRoleHolders } from '../../../model/status/roles-and-standbys.ts';
+import {
+  findStandbys,
+  findWriter,
+  isListed,
+  lacksRole,
+  listRoleHolders,
+} from '../../../model/status/roles-and-standbys.ts';
+import { hasTrackedRole } from '../../../model/status/vrrp-tracker-status.ts';
 import { listServiceChecks } from '../../judge/verify/service-lookup.ts';
 import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
 
@@ -24,6 +31,19 @@ export function findRoleObjections(states: readonly AgentState[], targets: reado
   );
 }
 
+/** Like {@link findRoleObjections}, for a director whose VRRP instance tracks a role. */
+export function findTrackedRoleObjections(states: readonly AgentState[], director: string): string[] {
+  const holders = states.flatMap((state) =>
+    state.vrrp.instances.filter(hasTrackedRole).map(({ name }) => ({ instance: name, holder: state.director })),
+  );
+  return [...Map.groupBy(holders, ({ instance }) => instance)]
+    .filter(([, own]) => own.every(({ holder }) => holder === director))
+    .map(
+      ([instance]) =>
+        `${director} is the only director with the role in VRRP instance ${instance}; switch the role over to another director, then run the same command again`,
+    );
+}
+
 /** Describes the services that have no realserver, because a drained target has got their role. */
 export function findDrainedRoles(states: readonly AgentState[], targets: readonly DrainTarget[]): string[] {
   return targets.flatMap(({ realserver, ...target }) =>
@@ -36,12 +56,13 @@ export function findDrainedRoles(states: readonly AgentState[], targets: readonl
   );
 }
 
-/** Returns 0 for a replica or a standby, 2 for the only holder of a role, and 1 for any other realserver. */
+/** Returns 0 for a replica, a standby or a spare writer, 2 for the only holder of a role, and 1 for any other. */
 export function rankByRole(states: readonly AgentState[], target: DrainTarget): number {
   if (listOnlyRoles(states, target).length > 0) return 2;
   const { realserver, services } = target;
   const waits = (state: AgentState, service: string): boolean =>
     isListed(findStandbys(state, service)?.realservers, realserver) ||
+    isListed(findWriter(state, service)?.waiting, realserver) ||
     lacksRole(listServiceChecks(state, service).filter((check) => check.realserver === realserver));
   return states.some((state) => services.some((service) => waits(state, service))) ? 0 : 1;
 }

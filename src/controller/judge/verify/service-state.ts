@@ -42,9 +42,12 @@ export function verifyTable(director: string, { ipvs: { inSync, error } }: Agent
     : [createFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
 }
 
-/** An older agent treats a standby as a normal realserver, and a role check as an ordinary one. */
+/** An older agent treats a standby as a normal realserver, and a role check as an ordinary one, and uses all writers. */
 function verifyKeys(director: string, service: ServiceConfig, state: AgentState): Finding[] {
-  const keys = hasCapability(state, 'roles_and_standbys') ? [] : listRoleAndStandbyKeys(service);
+  const keys = [
+    ...(hasCapability(state, 'roles_and_standbys') ? [] : listRoleAndStandbyKeys(service)),
+    ...(service.oneWriter && !hasCapability(state, 'one_writer') ? ['one_writer: true'] : []),
+  ];
   if (keys.length === 0) return [];
   const message = `lvs-agent ${state.version} on ${director} does not know \`${keys.join('` and `')}\` of service ${service.name}`;
   const hints = ['run lvsctl apply, which upgrades the agent'];

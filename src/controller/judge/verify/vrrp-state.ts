@@ -8,6 +8,7 @@ import type { InstanceState } from '../../../model/status/agent-state.ts';
 import { type DirectorView, isRead, type ReadDirector } from '../../../model/status/director-view.ts';
 import { formatSplitBrainAlarm, type Master } from '../../../model/status/split-brain.ts';
 import { listRouteErrors } from '../../../model/status/vrrp-route-status.ts';
+import { lacksTrackedRole } from '../../../model/status/vrrp-tracker-status.ts';
 import { findUnknownMasters } from './unknown-masters.ts';
 
 export const ALLOW_VRRP_HINT =
@@ -109,7 +110,12 @@ function verifyMasterCount(
     return members
       .filter((member) => member.instance.state === 'BACKUP' && !hearsMaster(member))
       .map((member) => describeDeafMember(config.name, member, outsider, outsider));
-  const roles = members.map(({ director, instance }) => `${director} is ${instance.state}`).join(', ');
+  const roles = members
+    .map(
+      ({ director, instance }) =>
+        `${director} ${lacksTrackedRole(instance) ? 'does not have the role' : `is ${instance.state}`}`,
+    )
+    .join(', ');
   const isListening = members.some(({ instance }) => instance.state === 'BACKUP');
   if (!isListening && (!isAllRead || config.foreignPeers.length > 0)) {
     const message = `the MASTER of ${config.name} is unknown, because not all of its routers were read`;
@@ -153,10 +159,26 @@ export function verifyMember(name: string, member: Member, masters: readonly Mem
       'remove the address from the host with that MAC address and from its network configuration, or choose another VIP; the director retries every few seconds';
     return [createFinding('state.address_conflict', subject, message, [hint])];
   }
-  if (state === 'FAULT') return [createFinding('state.fault', subject, `${name} is in FAULT on ${director}: ${cause}`)];
+  if (state === 'FAULT')
+    return [
+      createFinding(
+        'state.fault',
+        subject,
+        `${name} is in FAULT on ${director}: ${cause}`,
+        suggestRole(member, master),
+      ),
+    ];
   if (state !== 'MASTER' && state !== 'BACKUP')
     return [createFinding('state.vrrp_not_running', subject, `${name} is in state ${state} on ${director}: ${cause}`)];
   return [...listMissingRoutes(name, member), ...listPendingResults(name, member)];
+}
+
+function suggestRole({ instance }: Member, master: Member | undefined): string[] {
+  const script = instance.trackers.find(
+    ({ kind, isDown, weight, role }) => kind === 'script' && isDown && weight === 0 && !role,
+  );
+  if (script === undefined || master === undefined) return [];
+  return [`if script ${script.name} asks for a role, such as database primary, add \`role: true\` to its tracker`];
 }
 
 function listMissingRoutes(name: string, { director, instance }: Member): Finding[] {
@@ -186,7 +208,7 @@ function listPendingResults(name: string, { director, instance }: Member): Findi
     ...probingVips.map((vip) =>
       createFinding('state.vip_pending', subject, `${director} is still testing whether another host uses ${vip}`),
     ),
-    ...(state === 'BACKUP' && waitingFor !== null
+    ...(state === 'BACKUP' && waitingFor !== null && !lacksTrackedRole(instance)
       ? [
           createFinding(
             'state.takeover_pending',

@@ -4,6 +4,7 @@ import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import { type Finding, hasCode } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { formatUndoneTrial } from '../../../model/status/trial.ts';
+import { lacksTrackedRole } from '../../../model/status/vrrp-tracker-status.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { AgentFacts } from '../../host/facts/agent-status.ts';
 import type { OperationContext } from '../../host/operations/host-operation-interface.ts';
@@ -115,10 +116,12 @@ function checkVrrpReadiness(
     if (instance === undefined || instance.state === 'INIT') return notReady(`VRRP instance ${name} has not started`);
     if (faulty.includes(name)) continue;
     // A new member of a sync group gets its MASTER only when the MASTER of the group has the new configuration too.
-    const followsGroup = state.vrrp.instances.some(
-      (other) => groupMembers.includes(other.name) && other.state === 'BACKUP' && other.master !== null,
+    const group = state.vrrp.instances.filter((other) => other === instance || groupMembers.includes(other.name));
+    // The director that has the role may be the last one to get the configuration.
+    const needsNoMaster = group.some(
+      (other) => (other.state === 'BACKUP' && other.master !== null) || lacksTrackedRole(other),
     );
-    const problem = checkInstance(instance, state, { isPinned: pinned.includes(name), followsGroup });
+    const problem = checkInstance(instance, state, { isPinned: pinned.includes(name), needsNoMaster });
     if (problem !== null) return problem;
   }
   return { ready: true };
@@ -128,7 +131,7 @@ function checkVrrpReadiness(
 function checkInstance(
   instance: InstanceState,
   agent: AgentState,
-  { isPinned, followsGroup }: { readonly isPinned: boolean; readonly followsGroup: boolean },
+  { isPinned, needsNoMaster }: { readonly isPinned: boolean; readonly needsNoMaster: boolean },
 ): Readiness | null {
   const { director, at } = agent;
   const joining = isPinned ? null : checkJoin(instance, agent);
@@ -143,7 +146,7 @@ function checkInstance(
       final: at - instance.since >= ADDRESS_CONFLICT_TIMEOUT_MS,
       hints: conflict.hints,
     };
-  if (isPinned || instance.state !== 'BACKUP' || instance.master !== null || followsGroup) return null;
+  if (isPinned || instance.state !== 'BACKUP' || instance.master !== null || needsNoMaster) return null;
   const gate = instance.waitingFor ? ` and is waiting for ${instance.waitingFor}` : '';
   return notReady(`VRRP instance ${instance.name} receives no advertisements from a MASTER${gate}`);
 }

@@ -8,7 +8,14 @@ import type {
   ServiceState,
 } from '../../../model/status/agent-state.ts';
 import { findActiveDrain } from '../../../model/status/drain.ts';
-import { findStandbys, isListed, isSuspect, lacksRole } from '../../../model/status/roles-and-standbys.ts';
+import {
+  findStandbys,
+  findWriter,
+  isListed,
+  isSuspect,
+  lacksRole,
+  type WriterReport,
+} from '../../../model/status/roles-and-standbys.ts';
 import { findSelfDrain } from '../../../model/status/self-drains.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
@@ -59,7 +66,9 @@ export function getRealserverHealth(
   if (absence !== undefined) return absence;
   if (isSuspect(state, service, realserver, port)) return { word: `${symbols.unknown} suspect`, tone: 'attention' };
   if (lacksRole(checks)) return { word: `${symbols.backup} no role`, tone: 'plain', waits: true };
-  const turn = describeTurn(findStandbys(state, service), realserver, port, symbols);
+  const turn =
+    describeWriter(findWriter(state, service), realserver, port, symbols) ??
+    describeTurn(findStandbys(state, service), realserver, port, symbols);
   if (turn !== undefined) return turn;
   if (checks.length === 0) return { word: '', tone: 'dim' };
   if (checks.some(({ verdict }) => verdict === 'unknown'))
@@ -81,6 +90,19 @@ function describeAbsence(
   if (isDrained) return { word: 'drained', tone: 'attention' };
   const own = findSelfDrain(state, realserver, service);
   return own && { word: own.isNeeded ? 'leaving' : 'self-drained', tone: 'attention' };
+}
+
+function describeWriter(
+  writer: WriterReport | undefined,
+  realserver: string,
+  port: number | undefined,
+  symbols: Symbols,
+): HealthLabel | undefined {
+  if (isListed(writer?.claimants, realserver, port)) return { word: `${symbols.fault} 2nd writer`, tone: 'bad' };
+  if (isListed(writer?.waiting, realserver, port))
+    return { word: `${symbols.backup} waits`, tone: 'plain', waits: true };
+  const isWriter = writer?.realserver != null && isListed([writer.realserver], realserver, port);
+  return isWriter ? { word: `${symbols.master} writer`, tone: 'good' } : undefined;
 }
 
 /** Labels a realserver that waits for its turn, or a standby that serves. */

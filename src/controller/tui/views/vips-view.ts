@@ -105,8 +105,10 @@ function markStale(items: readonly Item[], isStale: boolean): readonly Item[] {
   return isStale ? items.map((own) => ({ ...own, state: { text: `${own.state.text}?`, tone: 'attention' } })) : items;
 }
 
-function describeTracker({ kind, name, state, isDown, weight, onFail, error }: TrackerState): Item {
-  const effect = weight === 0 ? `on failure: ${onFail ? 'hand over' : 'FAULT'}` : `weight ${weight}`;
+function describeTracker({ kind, name, state, isDown, weight, onFail, role, error }: TrackerState): Item {
+  if (role && isDown)
+    return { item: `${kind} ${name}`, state: { text: 'no role', tone: 'plain' }, detail: error ?? '' };
+  const effect = weight === 0 ? `on failure: ${role ? 'BACKUP' : onFail ? 'hand over' : 'FAULT'}` : `weight ${weight}`;
   const [text, tone] =
     state === 'unknown' ? [state, 'attention' as const] : isDown ? ['down', 'bad' as const] : ['up', 'good' as const];
   return { item: `${kind} ${name}`, state: { text, tone }, detail: (isDown && error) || effect };

@@ -85,12 +85,12 @@ const PROCESS = section(trackedProcess, 'track_process vrrp_track_process', {
   delay: 'terminate_delay',
   fork_delay: 'fork_delay',
   weight: 'weight',
-  ...none('args', 'reverse', 'on_fail'),
+  ...none('args', 'reverse', 'on_fail', 'role'),
 });
 
 const TRACK = section(track, '', {
-  interfaces: section(trackedInterface, 'track_interface', none('name', 'weight', 'on_fail')),
-  scripts: section(trackedScript, 'track_script', none('name', 'weight', 'on_fail')),
+  interfaces: section(trackedInterface, 'track_interface', none('name', 'weight', 'on_fail', 'role')),
+  scripts: section(trackedScript, 'track_script', none('name', 'weight', 'on_fail', 'role')),
   services: lacking('keepalived cannot track services'),
   files: lacking(
     "not exported; keepalived's track_file reads a number from the file instead of testing that it exists",
@@ -255,6 +255,7 @@ export const SERVICE_KEYWORDS = section(service, 'virtual_server', {
     action: 'inhibit_on_failure=quiesce',
     after: lacking('not supported; keepalived cannot delay the removal of a failed realserver'),
   }),
+  ...none('one_writer'),
   fail_back: section(failBack, '', none('after', 'connections')),
   quorum: section(quorum, '', {
     on_stop: flag('omega=down'),

@@ -71,6 +71,7 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     schedulerFallback: hasFallbackFlag(scheduler.name) && (scheduler.fallback ?? true),
     persistence: resolvePersistence(raw),
     realservers,
+    ...(raw.one_writer && { oneWriter: true }),
     ...(realservers.some(({ standby }) => standby) && { failBack: failBack.store(raw.fail_back ?? NO_FAIL_BACK) }),
     onFail: { action: raw.on_fail?.action ?? getDefaultFailAction(raw), ...onFail.store(raw.on_fail ?? NO_ON_FAIL) },
     failOpenShare: raw.fail_open?.share ?? (raw.sorry === undefined ? DEFAULT_FAIL_OPEN_SHARE : 1),
@@ -92,12 +93,13 @@ function resolveFtpPorts({ ftp, mode, listen = [] }: RawService): Pick<ServiceCo
 }
 
 /**
- * Returns the default action for a realserver that fails its health check. This is normally `quiesce` (set weight 0).
- * It is `remove` (delete the realserver from IPVS) if clients could not connect with weight 0:
+ * Returns the default action for a realserver that fails its health check. This is normally `quiesce` (set weight 0),
+ * and `reset` for one writer. It is `remove` (delete the realserver from IPVS) if clients could not connect with weight 0:
  * - The dh scheduler refuses clients that hash to a realserver with weight 0.
  * - With `drain.persistent: wait`, persistent clients would still be sent to the failed realserver.
  */
 function getDefaultFailAction(raw: RawService): ServiceConfig['onFail']['action'] {
+  if (raw.one_writer) return 'reset';
   return raw.scheduler?.name === 'dh' || waitsForPersistentClients(raw) ? 'remove' : 'quiesce';
 }
 

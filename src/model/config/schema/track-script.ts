@@ -23,6 +23,14 @@ export const onFailField = defaulted(
   'hand_over',
 ).storedIfSet('onFail');
 
+export const roleField = defaulted(
+  flag,
+  'false',
+  'Whether the tracker asks for a role, such as database primary. Only a director whose tracker is up can be MASTER. The others are BACKUP, which is no fault. The tracker must have weight 0.',
+  'By default a tracker that is down is a fault.',
+  'true',
+).storedIfSet('role');
+
 const runs = withSchema(integer(1, 100), storedInteger(1, 1_000));
 
 const keys = {

@@ -103,7 +103,7 @@ export const quorum = record('{ weight, hysteresis, up, down, on_stop }', {
 export const onFail = record('{ action, after }', {
   action: optional(
     oneOf('quiesce', 'remove', 'reset'),
-    '`quiesce`; but `remove` if the scheduler is dh or the service sets `drain.persistent: wait`',
+    '`quiesce`; but `reset` with `one_writer`, and `remove` if the scheduler is dh or the service sets `drain.persistent: wait`',
     "What the agent does with a realserver that fails its checks or lacks the role. `quiesce` sets the realserver's weight to 0 and keeps existing connections. `remove` deletes the realserver from the IPVS table, so that its connections hang until it returns. `reset` sets weight 0 and ends its connections in this service, so that the clients connect again. With `quiesce`, UDP services delete a failed realserver too, because existing flows would otherwise keep going to that realserver.",
     'remove',
     'The default is `quiesce`, because a failed check should not drop connections that still work. In two cases the default is `remove`. The dh scheduler has no fallback, so it would refuse the clients of a realserver with weight 0. With `drain.persistent: wait`, persistent clients would stay on the failed realserver.',
@@ -111,7 +111,7 @@ export const onFail = record('{ action, after }', {
   after: defaulted(
     duration({ min: '0s', max: '1d' }),
     '0s',
-    'How long a failed realserver stays at weight 0 before it is deleted from the IPVS table, or its connections are ended. This key has no effect with `action: quiesce`.',
+    'How long a failed realserver stays at weight 0 before it is deleted from the IPVS table, or its connections are ended. This key has no effect with `action: quiesce`, and a reset does not wait if the role or the writer has moved.',
     'By default the agent acts immediately, because the retries of the health check have already caused a delay.',
     '30s',
   ).storedAs('afterMs'),
@@ -246,6 +246,12 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
     'What happens to a realserver whose health checks fail.',
     '{ action: remove, after: 30s }',
   ).perDirector(),
+  one_writer: optional(
+    flag,
+    'false, and `validate` warns if the service looks like a database with two writers',
+    'Whether at most one realserver gets connections. All directors choose the same one. It stays while it passes its checks, and the order of `realservers` decides otherwise. The connections of all other realservers are reset. Set `false` for a pool of readers, to turn the warning off.',
+    'true',
+  ),
   fail_back: optional(
     failBack,
     'the traffic returns after 30s, and the standbys keep their connections',

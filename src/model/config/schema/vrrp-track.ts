@@ -7,13 +7,13 @@ import { interfaceName } from '../parser/network-values.ts';
 import { asStored, record, withShortForm } from '../parser/record.ts';
 import { absolutePath, name } from '../parser/scalars.ts';
 import { createNodeError, describeNode } from '../parser/yaml-node-tree.ts';
-import { onFailField, trackerWeight } from './track-script.ts';
+import { onFailField, roleField, trackerWeight } from './track-script.ts';
 import { trackedProcess } from './vrrp-tracked-process.ts';
 
 const tracked = (what: string, item: typeof interfaceName) =>
   withShortForm(
-    `${what}, or { name, weight, on_fail }`,
-    record('{ name, weight, on_fail }', {
+    `${what}, or { name, weight, on_fail, role }`,
+    record('{ name, weight, on_fail, role }', {
       name: required(
         item,
         'The name of the interface, script or service to track. If the instance is in a sync group, the `weight` of this entry applies to all instances in the group.',
@@ -26,6 +26,7 @@ const tracked = (what: string, item: typeof interfaceName) =>
         '-30',
       ),
       on_fail: onFailField,
+      role: roleField,
     }),
   );
 
@@ -48,7 +49,7 @@ export const trackedScript: typeof scriptName = {
   },
 };
 
-export const trackedFile = record('{ path, weight, on_fail }', {
+export const trackedFile = record('{ path, weight, on_fail, role }', {
   path: required(
     absolutePath,
     'The path of the file to track. While the file exists, it counts as a failure (the tracker is down). The content of the file is ignored.',
@@ -62,6 +63,7 @@ export const trackedFile = record('{ path, weight, on_fail }', {
     '-60',
   ).storedAs('weight'),
   on_fail: onFailField,
+  role: roleField,
 });
 
 export const track = record('tracking settings', {
@@ -87,7 +89,7 @@ export const track = record('tracking settings', {
     '[{ name: http, weight: -50 }]',
   ),
   files: defaulted(
-    list(asStored(withShortForm('an absolute path, or { path, weight, on_fail }', trackedFile))),
+    list(asStored(withShortForm('an absolute path, or { path, weight, on_fail, role }', trackedFile))),
     '[]',
     'The files to track. Creating a tracked file lowers the priority of the director or puts the instance into FAULT.',
     'By default the instance tracks no files, because there is no standard path for such a file.',

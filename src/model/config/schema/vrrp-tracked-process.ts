@@ -6,7 +6,7 @@ import { list, reportMismatch, withSchema } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
 import { asStored, type ParsedRecord, record, type Stored, withLogic, withShortForm } from '../parser/record.ts';
 import { duration, flag, integer, oneOf, text, textOrNumber } from '../parser/scalars.ts';
-import { onFailField, trackerWeight } from './track-script.ts';
+import { onFailField, roleField, trackerWeight } from './track-script.ts';
 
 const words = list(withSchema(textOrNumber, z.string()));
 
@@ -114,6 +114,7 @@ const vrrpKeys = record(EXPECTED, {
     '-30',
   ).storedAs('weight'),
   on_fail: onFailField,
+  role: roleField,
 });
 
 export const trackedProcess = asStored(withLogic(withShortForm(SHORT_FORM, vrrpKeys), computedShape, compute));

@@ -1,4 +1,4 @@
-/** Validates the settings for a program that runs on the directors: hand-over trackers and supervised commands. */
+/** Validates the settings for a program that runs on the directors: hand-over and role trackers, and supervised commands. */
 
 import { findOtherGroupMembers } from '../sync-group.ts';
 import type { InstanceConfig } from '../vrrp-instance.ts';
@@ -38,6 +38,28 @@ function checkHandOvers(context: RuleContext): void {
   }
 }
 
+function checkRoles(context: RuleContext): void {
+  const { report } = context;
+  for (const instance of context.config.instances) {
+    for (const { label, weight, handsOver, steps } of listTrackers(instance, context).filter(({ isRole }) => isRole)) {
+      const path = [...steps, 'role'];
+      if (weight !== 0)
+        report(path, `${label} has the weight ${weight}, but a role changes no priority`, {
+          expected: '`weight: 0` in this entry',
+        });
+      if (handsOver)
+        report(path, `\`hand_over\` would leave the VIPs on a director without the role`, {
+          expected: 'no `on_fail` in this entry',
+        });
+      if (instance.preempt)
+        report(path, 'with `preempt`, a former primary that returns and still claims the role takes the VIPs', {
+          severity: 'warning',
+          expected: 'no `preempt`',
+        });
+    }
+  }
+}
+
 function checkAnnouncementTrackers({ config, report }: RuleContext): void {
   for (const { name, directors, onQuorumLoss, track } of config.bgp?.announcements ?? []) {
     if (directors.length > 1 || onQuorumLoss === 'withdraw' || (track.scripts ?? track.processes) === undefined)
@@ -62,6 +84,7 @@ function checkSupervisedCommands({ config, report }: RuleContext): void {
 
 export const APPLICATION_RULES: readonly Rule[] = [
   { requires: ['directors', 'scripts', 'sync_groups'], requiresValidNames: true, check: reportOnce(checkHandOvers) },
+  { requires: ['directors', 'scripts', 'sync_groups'], requiresValidNames: true, check: reportOnce(checkRoles) },
   { requires: ['directors'], check: checkAnnouncementTrackers },
   { requires: [], check: checkSupervisedCommands },
 ];

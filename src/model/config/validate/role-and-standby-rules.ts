@@ -85,7 +85,7 @@ function checkSorryHost(service: ServiceConfig, { config, report }: RuleContext)
 
 /** The fo scheduler takes the highest weight. Among equals, the order of addition decides (ip_vs_fo.c). */
 function warnAboutUnnamedPrimary(service: ServiceConfig, { report }: RuleContext): void {
-  if (service.scheduler !== 'fo') return;
+  if (service.scheduler !== 'fo' || service.oneWriter) return;
   const candidates = service.realservers.filter((own) => own.weight > 0 && !own.standby && !hasRoleCheck(own));
   const highest = candidates.reduce((most, { weight }) => Math.max(most, weight), 0);
   const names = candidates.filter(({ weight }) => weight === highest).map(({ name }) => name);

@@ -9,6 +9,7 @@ import { ANNOUNCED_SERVICE_RULES } from './announced-service-rules.ts';
 import { APPLICATION_RULES } from './application-rules.ts';
 import { BGP_RULES } from './bgp-rules.ts';
 import { CONNECTION_SYNC_RULES } from './connection-sync-rules.ts';
+import { DATABASE_RULES } from './database-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
@@ -51,6 +52,7 @@ const RULES: readonly Rule[] = [
   ...NAT_RULES,
   ...SORRY_AND_QUORUM_RULES,
   ...ROLE_AND_STANDBY_RULES,
+  ...DATABASE_RULES,
   ...CONNECTION_SYNC_RULES,
   ...ALERT_RULES,
 ];

@@ -29,7 +29,7 @@ function checkSchedulerFlags({ rawTopology, report }: RuleContext): void {
 function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): void {
   for (const service of config.services) {
     const { name, scheduler, onFail } = service;
-    if (!refusesClientsAtWeightZero(service) || onFail.action === 'remove') continue;
+    if (!refusesClientsAtWeightZero(service) || onFail.action === 'remove' || service.oneWriter) continue;
     const isExplicit = findClosestNode(root, ['services', name, 'on_fail', 'action']).path.endsWith('.action');
     const steps = isExplicit ? ['services', name, 'on_fail', 'action'] : ['services', name, 'scheduler', 'fallback'];
     report(
@@ -49,7 +49,7 @@ function checkQuiesceWithoutFallback({ config, root, report }: RuleContext): voi
  */
 function checkQuiesceWithPersistence({ config, report }: RuleContext): void {
   for (const service of config.services) {
-    if (!waitsForPersistentClients(service) || service.onFail.action === 'remove') continue;
+    if (!waitsForPersistentClients(service) || service.onFail.action === 'remove' || service.oneWriter) continue;
     const message = `with \`drain.persistent: wait\`, persistent clients would stay on a failed realserver, because \`action: ${service.onFail.action}\` ${service.onFail.action === 'reset' ? 'keeps it in the table with weight 0' : 'only sets its weight to 0'}`;
     report(['services', service.name, 'on_fail', 'action'], message, {
       expected: 'action: remove, or drain: { persistent: move }',

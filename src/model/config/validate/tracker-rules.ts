@@ -15,6 +15,7 @@ export interface Tracker {
   readonly name: string;
   readonly weight: number;
   readonly handsOver: boolean;
+  readonly isRole: boolean;
   /** A label for messages, such as `script nginx`. */
   readonly label: string;
   /** The verb that messages use when the tracker goes down, such as `fails`. */
@@ -33,11 +34,12 @@ const SINGULAR = {
 export function listTrackers({ name: instance, track }: InstanceConfig, context: RuleContext): Tracker[] {
   const { scripts } = context.config;
   const toTrackers = (kind: Tracker['kind'], items: InstanceConfig['track']['scripts']) =>
-    items.map(({ name, weight, onFail }, index) => ({
+    items.map(({ name, weight, onFail, role }, index) => ({
       kind,
       name,
       weight,
       handsOver: onFail === 'hand_over',
+      isRole: role === true,
       label: `${SINGULAR[kind]} ${name}`,
       failureVerb: describeFailure(kind, scripts.find((script) => script.name === name)?.reverse ?? false),
       steps: locateTracker(instance, kind, index, context),
@@ -161,7 +163,8 @@ function checkTrackers(context: RuleContext): void {
   }
 }
 
-function describeOutcome({ weight, handsOver }: Tracker, priority: number): string {
+function describeOutcome({ weight, handsOver, isRole }: Tracker, priority: number): string {
+  if (isRole) return 'never MASTER';
   if (weight === 0) return handsOver ? 'never healthy' : 'permanently in FAULT';
   if (weight > 0) return `always at priority ${priority} and never reaches ${priority} + ${weight}`;
   return `always at priority ${priority} − ${-weight} = ${Math.max(1, priority + weight)}`;

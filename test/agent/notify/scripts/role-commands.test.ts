@@ -37,7 +37,7 @@ class Director {
       ...createRuntime({ clock: this.clock, fs: this.fs, journal: new Journal(() => {}, Date.now) }),
       runProgram: async ({ run: [program] }) => this.#run(program),
       createChannels: () => [{ name: 'webhook', target: 'test', batchDelayMs: 0, pauseMs: 0, maxBatchSize: 9, send }],
-      policies: { listWithStandbys: () => this.standbys ?? new Map() },
+      policies: { listWithReserves: () => this.reserves ?? [] },
       listAlertingTrackers: () => this.trackers,
       stateFolder: '/state',
       runtimeFolder: '/run',
@@ -221,8 +221,17 @@ it('alerts once for a tracker, and ends the alert when the tracker is removed', 
 it('alerts while the standbys of a service serve', async () => {
   const own = new Director({});
   for (const standbys of [null, { sinceMs: 0 }, null]) {
-    own.standbys = new Map([['db', { quorum: 'up', standbys }]]);
+    own.reserves = [{ service: { name: 'db' }, health: { quorum: 'up', standbys } }];
     await own.pass(2);
   }
   await expect.poll(() => own.alerts).toEqual(['standby serving', 'standby waiting']);
+});
+
+it('alerts while a service has a second writer', async () => {
+  const own = new Director({});
+  for (const claimants of [[], ['db2'], []]) {
+    own.reserves = [{ service: { name: 'db', oneWriter: true }, writer: { realserver: 'db1', claimants } }];
+    await own.pass(2);
+  }
+  await expect.poll(() => own.alerts).toEqual(['writer failed', 'writer ok']);
 });

@@ -37,6 +37,8 @@ services:
     realservers: [pg1:5432, pg2:5432, pg3:5432]
     mode: dr
     checks: [{ http: /replica, port: 8008, status: 200 }]
+#! 13:5: warning: services.primary: service primary can have two writers: several PostgreSQL servers can have connections at the same time (expected `one_writer: true`, or `one_writer: false` if that is intended)
+#! 13:13: warning: services.primary.listen: IPVS forgets a quiet PostgreSQL session after 15m, but TCP sends its first keepalive after 2h (expected `ipvs: { timeouts: { tcp: 3h } }` at the top level)
 #! 18:19: services.replicas.realservers[0]: 'pg1:5432' is not a name; the port has its own key (expected { name: pg1, port: 5432 })
 #! 18:29: services.replicas.realservers[1]: 'pg2:5432' is not a name; the port has its own key (expected { name: pg2, port: 5432 })
 #! 18:39: services.replicas.realservers[2]: 'pg3:5432' is not a name; the port has its own key (expected { name: pg3, port: 5432 })
@@ -196,7 +198,7 @@ services:
     weight: 3
     interval: 2s
 #! 12:5: services.http.weight: unknown key 'weight' (expected the key `weight` under services.http.realservers, as in `realservers: [{ name: NAME, weight: 10 }]`)
-#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
+#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
 --- # a typing error that is also a word of keepalived keeps its suggestion
 cluster: c
 directors:

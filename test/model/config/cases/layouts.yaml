@@ -114,6 +114,8 @@ services:
   web: { listen: 10.0.0.9:80, mode: dr, checks: [{ http: /, not_body: "" }], notify: { timeout: never } }
   full: { listen: 10.0.0.9:81, mode: fullnat }
 #! 5:18: warning: services.ftp.listen: FTP data connections can reach another realserver than their session (expected `persistence`, for example 5m)
+#! 6:10: warning: services.cache: service cache can have two writers: several Redis servers can have connections at the same time (expected `one_writer: true`, or `one_writer: false` if that is intended)
+#! 6:20: warning: services.cache.listen: IPVS forgets a quiet Redis session after 15m, but TCP sends its first keepalive after 2h (expected `ipvs: { timeouts: { tcp: 3h } }` at the top level)
 #! 6:73: warning: services.cache.checks[0].send: the text ends with a backslash and a letter instead of a line break (expected double quotes, as in "PING\r\n")
 #! 7:71: services.web.checks[0].not_body: '' is not valid here (expected a regular expression that is not empty)
 #! 7:97: services.web.notify.timeout: 'never' is not valid here (expected a duration such as 250ms, 1s or 5m, from 1s to 1d, or none)

@@ -3,7 +3,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
-services: { db: { listen: 10.0.0.9:80, mode: dr, realservers: [db1, { name: db2, standby: true }], checks: [{ http: /primary, role: true }], on_fail: { action: reset, after: 5s }, fail_back: { after: 1m, connections: reset } } }
+services: { db: { listen: 10.0.0.9:80, mode: dr, realservers: [db1, { name: db2, standby: true }], checks: [{ http: /primary, role: true }], on_fail: { action: reset, after: 5s }, fail_back: { after: 1m, connections: reset }, one_writer: false } }
 --- # a sorry server that is a realserver too
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

@@ -197,7 +197,7 @@ services:
   x: { listen: 10.0.0.9:80, mode: drr, persistance: 5m }
   y: { listen: 10.0.0.99:80, mode: dr }
 #! 5:35: services.x.mode: 'drr' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
-#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
+#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
 #! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # unreachable sorry servers and an unreachable quorum
 cluster: a

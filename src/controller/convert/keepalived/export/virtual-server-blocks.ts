@@ -170,6 +170,11 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
   );
   report('slow_start', 'on_fail');
   unsupported.addIf(
+    service.oneWriter === true,
+    `${path}.one_writer`,
+    'not supported; keepalived sends connections to every realserver that passes its checks',
+  );
+  unsupported.addIf(
     service.onFail.action === 'reset',
     `${path}.on_fail.action`,
     'reset is not supported; keepalived deletes a failed realserver, and its connections hang unless net.ipv4.vs.expire_nodest_conn is 1',

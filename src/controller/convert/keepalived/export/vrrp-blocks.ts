@@ -17,7 +17,7 @@ import type {
   TrackScriptConfig,
   VrrpRouterConfig,
 } from '../../../../model/config/vrrp-instance.ts';
-import { hasHandOverTracker } from '../../../../model/config/vrrp-tracked-objects.ts';
+import { hasTrackerWith } from '../../../../model/config/vrrp-tracked-objects.ts';
 import { formatRoute } from '../../../../model/route.ts';
 import { convertScriptWeight } from '../script-weight.ts';
 import { type ConfNode, formatSeconds, includeIf, quoteWord } from './conf-syntax.ts';
@@ -246,8 +246,13 @@ function reportInstanceSettings(instance: InstanceConfig, write: KeyWriter, unsu
   );
   write('track');
   unsupported.addIf(
-    hasHandOverTracker(instance),
+    hasTrackerWith('onFail', instance),
     `${path}.track`,
     'keepalived has no `on_fail: hand_over`; a tracker that is down causes FAULT, even on the last director',
+  );
+  unsupported.addIf(
+    hasTrackerWith('role', instance),
+    `${path}.track`,
+    'keepalived has no `role: true`; a director without the role is in FAULT',
   );
 }

@@ -242,7 +242,9 @@ function findOwnFault(state: AgentState, { excused, runsVrrp }: WatchedHost): st
   if (tracker !== undefined) return tracker;
   if (runsVrrp && !vrrp.alive) return 'its VRRP process is not responding';
   if (!ipvs.inSync && ipvs.error !== null) return `it cannot program its IPVS table: ${ipvs.error}`;
-  const faulty = vrrp.instances.find((own) => own.state === 'FAULT' && !own.trackers.some(({ isDown }) => isDown));
+  const faulty = vrrp.instances.find(
+    (own) => own.state === 'FAULT' && !own.trackers.some(({ isDown, role }) => isDown && !role),
+  );
   if (faulty !== undefined) return `${faulty.name} is in FAULT: ${faulty.cause}`;
   const join = findJoinProblem(state);
   return join === null || join.isWithdrawn ? null : join.why;
