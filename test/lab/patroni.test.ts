@@ -1,14 +1,14 @@
-/** Tests Debian's Patroni, etcd and PostgreSQL under systemd, behind a service for writes and one for reads. */
+/** Tests Debian's Patroni, etcd and PostgreSQL under systemd, behind services, and with the VIP on their own hosts. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { eventually } from '../wait.ts';
 import { sh } from './cluster-commands.ts';
-import { startPatroni } from './databases/patroni.ts';
+import { hidePatroniApi, startPatroni } from './databases/patroni.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, hasDatabases: true });
-const { cli, expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
+const { cli, expectExit, write, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const PATRONICTL = 'patronictl -c /etc/patroni/config.yml';
 
 const toService = (port, path) => ({
@@ -41,9 +41,29 @@ const waitForHealth = () =>
     180_000,
   );
 
+/** Returns the ms from the moment at which the new primary says so until it takes a write through the VIP. */
 async function switchOver(from, to) {
-  await sh(lab(), to, `${PATRONICTL} switchover --leader ${from} --candidate ${to} --force`);
+  const switching = sh(lab(), to, `${PATRONICTL} switchover --leader ${from} --candidate ${to} --force`);
+  const ask = () => tryRun(lab(), 'client', ['curl', '-sf', '-m', '5', `http://${front(to)}:8008/primary`]);
+  await eventually(ask, ({ exitCode }) => exitCode === 0, 120_000);
+  const promotedMs = performance.now();
   await eventually(findPrimary, (host) => host === to, 120_000);
+  const tookMs = Math.round(performance.now() - promotedMs);
+  await switching;
+  await waitForHealth();
+  return tookMs;
+}
+
+async function expectSessionToSurvive(primary) {
+  const session = query(5432, "select 'alive', pg_sleep(25)");
+  const count = `select count(*) from pg_stat_activity where wait_event = 'PgSleep'`;
+  await eventually(
+    () => query(5432, count),
+    (text) => text === '1',
+    20_000,
+  );
+  await hidePatroniApi(lab(), primary);
+  expect(await session).toContain('alive');
   await waitForHealth();
 }
 
@@ -71,5 +91,49 @@ describe('a Patroni cluster', () => {
     await expectExit(0, 'doctor');
     expect((await readStatus()).alarms).toEqual([]);
     expect(await findPrimary()).toBe('web3');
+  });
+
+  it.each([false, true])(
+    'keeps the sessions while the API is away, and switches over (one_writer: %s)',
+    LONG,
+    async (isOne) => {
+      printEventsOnFailure();
+      await deploy({
+        check_defaults: { interval: '2s' },
+        services: { primary: { ...toService(5432, '/primary'), one_writer: isOne } },
+      });
+      await expectSessionToSurvive('web3');
+      expect((await cli('events', '--since', '1m')).output).toContain('web3 does not have the role');
+      const times = [
+        await switchOver('web3', 'web1'),
+        await switchOver('web1', 'web2'),
+        await switchOver('web2', 'web3'),
+      ];
+      console.log(`one_writer: ${isOne}: writes resume ${times.join(', ')} ms after the promotion`);
+    },
+  );
+
+  it('holds the VIP on the primary itself, and a replica is no fault', LONG, async () => {
+    printEventsOnFailure();
+    await expectExit(0, 'destroy', '--yes');
+    await write({
+      directors: Object.fromEntries(HOSTS.map((name) => [name, { dip: { eth1: front(name) } }])),
+      realservers: undefined,
+      scripts: { primary: { run: ['/usr/bin/curl', '-fs', 'http://127.0.0.1:8008/primary'], timeout: '3s' } },
+      vrrp: {
+        database: { vrid: 52, vips: [VIP], prefer: HOSTS, track: { scripts: [{ name: 'primary', role: true }] } },
+      },
+    });
+    await expectExit(0, 'apply', '--yes');
+    await expectExit(0, 'doctor');
+    expect([await findPrimary(), (await readStatus()).alarms]).toEqual(['web3', []]);
+    await expectSessionToSurvive('web3');
+
+    const command = ['maintain', 'directors', '--run', 'systemctl restart patroni && echo x >>/run/again', '--yes'];
+    expect((await expectExit(3, ...command)).output).toContain('web3 is the only director with the role');
+    console.log(`with a tracker: writes resume ${await switchOver('web3', 'web1')} ms after the promotion`);
+    await expectExit(0, ...command);
+    for (const host of HOSTS) expect((await sh(lab(), host, 'cat /run/again')).trim()).toBe('x');
+    await expectExit(0, 'doctor');
   });
 });

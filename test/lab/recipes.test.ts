@@ -6,13 +6,16 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../vm-lab/exec.ts';
+import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { SILENT_PROGRESS } from '../../vm-lab/progress.ts';
 import { eventually } from '../wait.ts';
 import { installFile, sh } from './cluster-commands.ts';
-import { startPatroni } from './databases/patroni.ts';
-import { HOSTS, LONG } from './databases/steps.ts';
+import { hidePatroniApi, startPatroni } from './databases/patroni.ts';
+import { startGalera, startSentinel } from './databases/sentinel-and-galera.ts';
+import { HOSTS, LONG, VIP } from './databases/steps.ts';
+import { toLabAddresses } from './recipes/fill-in.ts';
 import { API_TOKEN, setUpRecipe } from './recipes/steps.ts';
 import { DIRECTORS, waitForNextHops } from './scale-out/steps.ts';
 
@@ -155,10 +158,122 @@ describe('postgres', () => {
     await startPatroni(recipe.lab(), 'lb3');
     await recipe.apply();
     expect(await ask()).toBe('f,web1');
+    const psql = `/usr/lib/postgresql/15/bin/psql -h ${VIP} -U postgres`;
+    const session = sh(recipe.lab(), 'lb3', `${psql} -Atc "select 'alive', pg_sleep(25)"`);
+    // Both directors must remember a quiet session beyond the first keepalive.
+    for (const director of PAIR) {
+      const readMinutes = async () =>
+        Number.parseInt(await sh(recipe.lab(), director, "ipvsadm -Lnc | awk '/ESTABLISHED/ { print $2 }'"), 10);
+      await eventually(readMinutes, (minutes) => minutes > 120, 20_000);
+    }
+    await hidePatroniApi(recipe.lab(), 'web1');
+    expect(await session).toContain('alive');
+    await recipe.waitFor('f,web1', ask);
     await recipe.fault();
     const promoted = await recipe.waitFor('f,web[23]', ask);
     await recipe.repair();
     await recipe.losePower('lb1', promoted, ask);
+  });
+});
+
+/** Repeats a command on lb3 until the returned function is called. */
+async function repeat(lab, unit, command) {
+  await installFile(lab, 'lb3', `/run/${unit}.sh`, `for n in $(seq 100000); do ${command}; sleep 0.05; done`);
+  await sh(lab, 'lb3', `systemd-run --unit ${unit} -p RuntimeMaxSec=900 sh /run/${unit}.sh`);
+  return () => sh(lab, 'lb3', `systemctl stop ${unit}`);
+}
+
+describe('redis', () => {
+  const recipe = setUpRecipe('redis', { hasDatabases: true, scaleOut: true });
+  const ask = () => recipe.ask(`timeout 2 ${recipe.request}`, 'lb3');
+
+  it('sends no write to a crashed primary that returns', LONG, async () => {
+    const lab = recipe.lab();
+    const readRole = async (host) => (await sh(lab, host, 'redis-cli role')).split('\n')[0];
+    await startSentinel(lab);
+    await recipe.apply();
+    expect(await ask()).toBe('OK');
+    await sh(lab, 'web1', 'sync');
+    await powerOff(lab, 'web1');
+    await recipe.waitFor('OK', ask);
+    const stop = await repeat(
+      lab,
+      'writes',
+      `redis-cli -h ${VIP} sadd all $n | grep -qx 1 && echo $n >>/run/acknowledged`,
+    );
+    await powerOn(lab, 'web1');
+    await sh(lab, 'web1', 'systemctl start redis-server redis-sentinel');
+    expect(await readRole('web1')).toBe('master');
+    await eventually(
+      () => readRole('web1'),
+      (role) => role === 'slave',
+      90_000,
+    );
+    await stop();
+    const acknowledged = (await sh(lab, 'lb3', 'cat /run/acknowledged')).match(/\d+/g);
+    const stored = new Set((await sh(lab, 'lb3', `redis-cli -h ${VIP} smembers all`)).match(/\d+/g));
+    console.log(`redis: ${acknowledged.length} writes were acknowledged`);
+    expect(acknowledged.filter((number) => !stored.has(number))).toEqual([]);
+    expect((await recipe.cli('events', '--since', '5m')).all).toMatch(/lb1 .*has a second writer: .* also on web1/);
+
+    await eventually(
+      () => sh(lab, 'web1', 'redis-cli role'),
+      (text) => text.includes('connected'),
+      60_000,
+    );
+    const primary = (await readRole('web2')) === 'master' ? 'web2' : 'web3';
+    await recipe.fault(primary);
+    await recipe.waitFor('OK', ask);
+    await recipe.repair(primary);
+    await recipe.losePower('lb1', 'OK', ask);
+  });
+});
+
+describe('galera', () => {
+  const recipe = setUpRecipe('galera', { hasDatabases: true, scaleOut: true });
+  const ask = () => recipe.ask(`timeout 5 ${recipe.request}`, 'lb3');
+  const INSERT = 'insert into app.writes (host, at) values (@@hostname, unix_timestamp(now(3)));';
+
+  it('has one writer through its crash and return, a failover and a drain', { timeout: 1_500_000 }, async () => {
+    const lab = recipe.lab();
+    const table = 'create database app; create table app.writes (id serial primary key, host text, at double)';
+    await startGalera(lab, `${toLabAddresses(recipe.settings)} ${table}; create user app; grant all on app.* to app`);
+    await recipe.apply();
+    expect(await ask()).toBe('web1');
+    // One client connects for each write. The other keeps its session as long as it can.
+    const client = `mariadb -h ${VIP} -u app --connect-timeout 2`;
+    const stops = [
+      await repeat(lab, 'short', `timeout 5 ${client} -e '${INSERT}'`),
+      await repeat(lab, 'long', `while echo '${INSERT}'; do sleep 0.1; done | ${client}`),
+    ];
+    await eventually(
+      () => sh(lab, 'web1', `mariadb -Ne "select count(*) from app.writes"`),
+      (count) => Number(count) > 20,
+      60_000,
+    );
+    await powerOff(lab, 'web1');
+    await recipe.waitFor('web2', ask);
+    await powerOn(lab, 'web1');
+    await recipe.repair();
+    await recipe.losePower('lb1', 'web2', ask);
+    expect(await recipe.cli('failover', '--to', 'lb1')).toMatchObject({ exitCode: 0 });
+    expect(await ask()).toBe('web2');
+    // The drained writer works, so only the reset keeps its session from writing.
+    expect(await recipe.cli('drain', 'web2', '--wait')).toMatchObject({ exitCode: 0 });
+    await recipe.waitFor('web1', ask);
+    expect(await recipe.cli('undrain', 'web2')).toMatchObject({ exitCode: 0 });
+    await recipe.fault();
+    await recipe.waitFor('web2', ask);
+    await recipe.repair();
+    for (const stop of stops) await stop();
+
+    const rows = (await sh(lab, 'web3', 'mariadb -Ne "select host, at from app.writes order by at"'))
+      .trim()
+      .split('\n');
+    const writes = rows.map((row) => row.split('\t'));
+    const turns = writes.flatMap(([host], index) => (writes[index - 1]?.[0] === host ? [] : host));
+    console.log(`galera: ${writes.length} writes`);
+    expect(turns).toEqual(['web1', 'web2', 'web1', 'web2']);
   });
 });
 

@@ -34,6 +34,12 @@ const toPatroniConfig = (name, etcd) => ({
   },
 });
 
+/** Refuses Patroni's API for 15 seconds, as during its restart. The database keeps working. */
+export function hidePatroniApi(lab, host) {
+  const rule = 'INPUT -p tcp --dport 8008 -j REJECT --reject-with tcp-reset';
+  return sh(lab, host, `iptables-legacy -I ${rule} && sleep 15 && iptables-legacy -D ${rule}`);
+}
+
 /** One etcd serves, on a machine that the test leaves running. */
 export async function startPatroni(lab, etcd) {
   await installFile(lab, etcd, '/etc/default/etcd', toEtcdSettings(etcd));
