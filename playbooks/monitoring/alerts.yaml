@@ -91,6 +91,14 @@ groups:
         annotations:
           summary: 'the standbys of service {{ $labels.service }} serve in place of its other realservers'
           runbook: docs/runbooks.md#lvsstandbysserve
+      - alert: LvsSecondWriter
+        expr: >-
+          max by (service) (lvs_service_second_writers) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'two realservers claim the role in service {{ $labels.service }}'
+          runbook: docs/runbooks.md#lvssecondwriter
       - alert: LvsRealserverDown
         expr: >-
           max by (service, realserver) (lvs_realserver_verdict{verdict="down"}) == 1

@@ -214,7 +214,7 @@ describe('redis', () => {
     const stored = new Set((await sh(lab, 'lb3', `redis-cli -h ${VIP} smembers all`)).match(/\d+/g));
     console.log(`redis: ${acknowledged.length} writes were acknowledged`);
     expect(acknowledged.filter((number) => !stored.has(number))).toEqual([]);
-    expect((await recipe.cli('events', '--since', '5m')).all).toMatch(/lb1 .*has a second writer: .* also on web1/);
+    expect((await recipe.cli('events', '--since', '5m')).all).toMatch(/lb1 .*has a second writer: .* also on db1/);
 
     await eventually(
       () => sh(lab, 'web1', 'redis-cli role'),
@@ -259,9 +259,9 @@ describe('galera', () => {
     expect(await recipe.cli('failover', '--to', 'lb1')).toMatchObject({ exitCode: 0 });
     expect(await ask()).toBe('web2');
     // The drained writer works, so only the reset keeps its session from writing.
-    expect(await recipe.cli('drain', 'web2', '--wait')).toMatchObject({ exitCode: 0 });
+    expect(await recipe.cli('drain', 'db2', '--wait')).toMatchObject({ exitCode: 0 });
     await recipe.waitFor('web1', ask);
-    expect(await recipe.cli('undrain', 'web2')).toMatchObject({ exitCode: 0 });
+    expect(await recipe.cli('undrain', 'db2')).toMatchObject({ exitCode: 0 });
     await recipe.fault();
     await recipe.waitFor('web2', ask);
     await recipe.repair();

@@ -153,6 +153,7 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsNoQuorum: [[formatSeries('lb1', 'lvs_service_quorum', 'service="http"'), '0x2880']],
   LvsFailOpen: [[formatSeries('lb1', 'lvs_service_fail_open', 'service="http"'), '2x2880']],
   LvsStandbysServe: [[formatSeries('lb1', 'lvs_service_standbys_serve', 'service="http"'), '1x2880']],
+  LvsSecondWriter: [[formatSeries('lb1', 'lvs_service_second_writers', 'service="http"'), '1x2880']],
   LvsRealserverDown: [
     [formatSeries('lb1', 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '1x2880'],
   ],

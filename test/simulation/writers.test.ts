@@ -118,6 +118,12 @@ describe('one writer among equals', () => {
 describe('one writer with a role', () => {
   const claim = (atS, forS) => ({ type: 'claim', realserver: 'api1', atS, forS });
 
+  it('follows a switchover as soon as the new role is confirmed', async () => {
+    const { log } = await play(PRIMARY, [switchOver(0)]);
+    const findSecond = (text) => Number(new RegExp(`(\\S+) lb1 agent: <\\d>${text}`).exec(log)[1]);
+    expect(findSecond('api: the writer is web3') - findSecond('web3 has the role')).toBeLessThan(0.1);
+  });
+
   it('is not the crashed primary that returns with its claim, which is an alarm', async () => {
     const doctor = run(35, { listArguments: () => ['doctor'] });
     const { writers, log, runs } = await play(PRIMARY, [fail(0, 20, 'api1'), switchOver(10), claim(0, 50), doctor]);

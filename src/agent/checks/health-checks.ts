@@ -150,6 +150,11 @@ export class HealthChecks {
       );
     return (
       writers && {
+        // The peer may know more, and the clients wait until the directors agree.
+        onNews: (service) => {
+          this.prober.runEarly(this.policies.listProbeKeys(service));
+          this.selfDrains.askEarly(service);
+        },
         createState: (...given) => writers.createState(...given),
         readFacts: () => {
           const getFacts = writers.readFacts();

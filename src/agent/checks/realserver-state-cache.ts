@@ -22,7 +22,7 @@ import type { Prober } from './prober.ts';
 
 export interface RealserverStateCacheOptions {
   readonly clock: Clock;
-  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState' | 'runEarly'>;
+  readonly prober: Pick<Prober, 'plan' | 'getCombinedHealth' | 'getState'>;
   readonly overrides: () => readonly Override[];
   /** Its result changes only together with the list of `overrides`. */
   readonly drainsItself?: (service: string, realserver: string) => boolean;
@@ -181,11 +181,12 @@ function describeCandidate(
   service: ServiceConfig,
   destination: DestinationConfig,
   checks: readonly ProbeSummary[],
-): Pick<ServiceMember, 'id' | 'isWavering' | 'isGainingRole'> {
+): Pick<ServiceMember, 'id' | 'isWavering' | 'isGainingRole' | 'isLosingRole'> {
   const roles = checks.filter((own) => own?.isRole);
   return {
     id: identifyWriter(service, destination),
     isWavering: checks.some(isWavering),
+    isLosingRole: roles.some((own) => isWavering(own) && Boolean(own?.denials)),
     isGainingRole: roles.some(isRecovering) && roles.every((own) => isRecovering(own) || hasPassed(own)),
   };
 }

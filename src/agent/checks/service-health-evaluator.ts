@@ -58,6 +58,8 @@ export interface ServicePoliciesOptions extends RealserverStateCacheOptions {
     | {
         readonly createState: (service: ServiceConfig, serving: string | null) => WriterState;
         readonly readFacts: () => (service: ServiceConfig) => WriterFacts;
+        /** Called when a peer has another writer, or doubts its writer. */
+        readonly onNews: (service: string) => void;
       }
     | undefined;
   readonly onEvent: (event: ServiceChange) => void;
@@ -207,12 +209,11 @@ export class ServicePolicies {
     for (const event of summarizeServiceChanges(changes)) this.#options.onSummary?.(event);
   }
 
-  /** A peer's new choice, or its doubt, is probed at once, so that the directors agree quickly. */
   #followWriters(record: ServiceRecord, writer: WriterFacts | undefined): void {
     const { service, rules } = record;
     if (isDeepStrictEqual(writer, rules.writer)) return;
     const summarize = (facts?: WriterFacts) => facts?.peers.map((peer) => `${peer.writer} ${peer.vouches}`).join();
-    if (summarize(writer) !== summarize(rules.writer)) this.#options.prober.runEarly(this.listProbeKeys(service.name));
+    if (summarize(writer) !== summarize(rules.writer)) this.#options.writers?.onNews(service.name);
     Object.assign(record, { rules: { ...rules, writer }, snapshot: null });
   }
 

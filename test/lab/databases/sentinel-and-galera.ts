@@ -29,6 +29,7 @@ skip_name_resolve
 binlog_format = row
 innodb_autoinc_lock_mode = 2
 innodb_buffer_pool_size = 16M
+innodb_buffer_pool_size_max = 16M
 innodb_log_file_size = 8M
 innodb_use_native_aio = 0
 key_buffer_size = 1M
@@ -43,7 +44,8 @@ wsrep_cluster_address = gcomm://${HOSTS.map(front)}
 export async function startGalera(lab, sql) {
   for (const host of HOSTS) {
     await installFile(lab, host, '/etc/mysql/mariadb.conf.d/60-galera.cnf', toGaleraConfig(host));
-    await sh(lab, host, `${host === 'web1' ? 'galera_new_cluster' : 'systemctl start mariadb'} && sync`);
+    const start = host === 'web1' ? 'galera_new_cluster' : 'systemctl start mariadb';
+    await sh(lab, host, `${start} && sync || { journalctl -u mariadb -n 60 -o cat >&2; false; }`);
   }
   await sh(lab, 'web1', `mariadb -e "${sql}"`);
 }

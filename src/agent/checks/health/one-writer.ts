@@ -14,6 +14,9 @@ export interface WriterChoice {
 
 export const NO_CHOICE: WriterChoice = { term: 0, writer: null };
 
+/** All directors learn of a drain within this time. */
+const NEWS_MS = 2_000;
+
 /** What a director tells its peers. It does so only after its table has no other writer. */
 export interface WriterNote extends WriterChoice {
   readonly hasClients: boolean;
@@ -73,7 +76,7 @@ function beats(one: WriterChoice, other: WriterChoice): boolean {
   return one.term === other.term ? (one.writer ?? '') > (other.writer ?? '') : one.term > other.term;
 }
 
-function isSteady(id: string | null, { usable }: WriterInputs): boolean {
+function isSteady(id: string | null | undefined, { usable }: WriterInputs): boolean {
   return usable.some((member) => member.id === id && member.verdict !== 'down' && !member.isWavering);
 }
 
@@ -90,17 +93,30 @@ function select(
   const current = members.find(({ id, weight }) => id === writer && weight > 0);
   const isVouched = peers.some((peer) => peer.writer === writer && peer.vouches);
   const others = members.filter((member) => member !== current && member.weight > 0);
-  // A primary that returns from a crash can still claim the role that another has got meanwhile.
-  const isDeposed = earlierMs !== undefined && !isVouched && others.some(claimsRole);
-  if (current !== undefined && usable.includes(current) && !isDeposed) return { selected: writer };
+  const isUsable = current !== undefined && usable.includes(current);
+  if (isUsable && (isVouched || !isDeposed(current, others, earlierMs !== undefined, inputs)))
+    return { selected: writer };
   if (current !== undefined && isUndecided(current, inputs)) return { awaits: 'results', failingSinceMs: earlierMs };
   const failingSinceMs = earlierMs ?? nowMs;
   // A drain or a new topology is no fault of this director, whatever the peers still say.
   const hasLeft = current === undefined && (previous === writer || !hasClients);
   // A director that alone cannot reach the writer should leave the clients to a peer, and not end their sessions.
   const defers = isVouched && !hasLeft && !(hasClients && nowMs - failingSinceMs >= patienceMs);
+  // The peer is about to learn of the drain too.
+  if (defers && current === undefined && nowMs - failingSinceMs < NEWS_MS) return { awaits: 'peers', failingSinceMs };
   if (defers || (current !== undefined && onTrial.includes(current.name))) return { failingSinceMs };
   return { ...findSuccessor(others, previous, inputs), failingSinceMs };
+}
+
+/** A primary that returns from a crash can still claim the role that another has got meanwhile. */
+function isDeposed(
+  current: ServiceMember,
+  others: readonly ServiceMember[],
+  hasFailed: boolean,
+  inputs: WriterInputs,
+): boolean {
+  if (hasFailed && others.some(claimsRole)) return true;
+  return current.isLosingRole === true && others.some(({ id, hasShownRole }) => hasShownRole && isSteady(id, inputs));
 }
 
 /** A member whose latest probe has failed may be failing for the same reason as the writer. */

@@ -171,7 +171,7 @@ function chooseWriter(
 /** Without a writer, healthy realservers serve nobody. */
 function limitToWriter(weight: HealthyWeight, writer: WriterState | undefined): HealthyWeight {
   if (writer?.selected !== null) return weight;
-  return { alive: 0, undecided: writer.awaits === 'results' ? weight.alive + weight.undecided : 0 };
+  return { alive: 0, undecided: writer.awaits === undefined ? 0 : weight.alive + weight.undecided };
 }
 
 /**

@@ -19,6 +19,8 @@ export interface ServiceMember {
   readonly isWavering?: boolean;
   /** With `one_writer`: whether it has just passed its role checks, but not yet often enough. */
   readonly isGainingRole?: boolean;
+  /** With `one_writer`: whether it has just denied the role, but not yet often enough. */
+  readonly isLosingRole?: boolean;
   readonly doubt?: Doubt;
   /** Set if it is down after its own drain, which is no fault. */
   readonly isAway?: true;

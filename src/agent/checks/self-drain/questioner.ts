@@ -34,6 +34,8 @@ interface AskedHost {
   memberships: readonly Membership[];
   /** The questions in a row that have failed although the host was reachable. */
   problems: readonly string[];
+  /** When the next question starts. undefined while one is under way. */
+  nextMs?: number | undefined;
   cancel: () => void;
 }
 
@@ -58,6 +60,16 @@ export class Questioner {
     for (const [address, { cancel }] of before) if (!this.#hosts.has(address)) cancel();
   }
 
+  /** Asks the realservers of a service now. */
+  askEarly(service: string): void {
+    const nowMs = this.#options.clock.now();
+    for (const [address, host] of this.#hosts) {
+      if ((host.nextMs ?? nowMs) <= nowMs || !host.memberships.some((own) => own.service === service)) continue;
+      host.cancel();
+      this.#schedule(address, host, nowMs);
+    }
+  }
+
   get alarms(): Finding[] {
     return [...this.#hosts].flatMap(([address, { name, problems }]) =>
       problems.length < PROBLEMS_FOR_ALARM
@@ -72,12 +84,14 @@ export class Questioner {
   }
 
   #schedule(address: Address, host: AskedHost, atMs: number): void {
+    host.nextMs = atMs;
     host.cancel = this.#options.clock.setTimer(atMs, () => void this.#ask(address, host));
   }
 
   async #ask(address: Address, host: AskedHost): Promise<void> {
     const { clock, askRealserver, buildQuestion, onReply, isReachable } = this.#options;
     const startedMs = clock.now();
+    host.nextMs = undefined;
     const reply = await askRealserver(address, buildQuestion(host.memberships));
     if (this.#hosts.get(address) !== host) return;
     const isBlocked = reply !== 'denied' && 'problem' in reply && host.memberships.some(isReachable);

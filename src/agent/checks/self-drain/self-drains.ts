@@ -87,6 +87,10 @@ export class SelfDrains {
     this.#questioner.configure(null);
   }
 
+  askEarly(service: string): void {
+    this.#questioner.askEarly(service);
+  }
+
   get alarms(): Finding[] {
     return this.#questioner.alarms;
   }

@@ -39,6 +39,10 @@ describe('script', () => {
     expect(await runProbe(check(setsWeight), ended(exitCode))).toMatchObject(result);
   });
 
+  it.each([1, 2, null])('takes only exit code 1 for a denial (%j)', async (exitCode) => {
+    expect('isDenial' in (await runProbe(check(false), ended(exitCode)))).toBe(exitCode === 1);
+  });
+
   it('sets no weight for exit code 0', async () => {
     expect(await runProbe(check(true), ended(0))).not.toHaveProperty('weight');
   });

@@ -33,6 +33,23 @@ const runProbe = (check: CheckConfig, port: number) =>
   createTestProbe(buildSpec(check, port))(new AbortController().signal);
 const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nweb1\n';
 
+it.each([
+  ['a wrong status', { kind: 'http' }, answering('HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n'), true],
+  ['a wrong body', { kind: 'http', body: 'primary' }, answering(OK), true],
+  ['a body that breaks off', { kind: 'http', body: 'web1' }, answering(OK.slice(0, -3)), false],
+  ['a closed HTTP connection', { kind: 'http' }, (socket) => socket.end(), false],
+  ['a refused HTTP connection', { kind: 'http', role: true }, undefined, false],
+  ['other bytes', { kind: 'tcp', send: ['?'], expect: 'master' }, answering('slave'), true],
+  ['no bytes', { kind: 'tcp', expect: 'master' }, (socket) => socket.end(), false],
+  ['a closed port', { kind: 'tcp' }, undefined, false],
+  ['a closed port that stands for a role', { kind: 'tcp', role: true }, undefined, true],
+])('tells a denial from silence: %s', async (_title, check, behave, isDenial) => {
+  const port = await servers.serve(behave ?? (() => {}));
+  if (behave === undefined) await servers.close();
+  const result = await runProbe(buildCheck(check), port);
+  expect([result.ok, 'isDenial' in result]).toEqual([false, isDenial]);
+});
+
 describe('tcp', () => {
   it('passes if the connection is accepted, and closes it', async () => {
     const closed = Promise.withResolvers<void>();
