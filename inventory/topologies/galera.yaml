@@ -19,8 +19,6 @@ vrrp:
 
 ipvs: { timeouts: { tcp: 3h } }
 
-check_defaults: { interval: 2s }
-
 services:
   write:
     listen: 10.77.1.100:3306
@@ -28,5 +26,6 @@ services:
     realservers: [web1, web2, web3]    # the order in which they become the writer
     checks:
       - script: >-
-          mariadb -h "$LVS_ADDRESS" -u lvs -Nse "SHOW STATUS LIKE 'wsrep_ready'" | grep -qw ON
+          mariadb -h "$LVS_ADDRESS" -u lvs --connect-timeout 2 -Nse "SHOW STATUS LIKE 'wsrep_ready'" | grep -qw ON
+        timeout: 5s                    # a slow login should not move the writer
     one_writer: true                   # the writer stays until it fails, and its sessions then end

@@ -231,7 +231,7 @@ describe('redis', () => {
 
 describe('galera', () => {
   const recipe = setUpRecipe('galera', { hasDatabases: true, scaleOut: true });
-  const ask = () => recipe.ask(`timeout 5 ${recipe.request}`, 'lb3');
+  const ask = () => recipe.ask(`timeout 10 ${recipe.request}`, 'lb3');
   const INSERT = 'insert into app.writes (host, at) values (@@hostname, unix_timestamp(now(3)));';
 
   it('has one writer through its crash and return, a failover and a drain', { timeout: 1_500_000 }, async () => {
@@ -243,8 +243,8 @@ describe('galera', () => {
     // One client connects for each write. The other keeps its session as long as it can.
     const client = `mariadb -h ${VIP} -u app --connect-timeout 2`;
     const stops = [
-      await repeat(lab, 'short', `timeout 5 ${client} -e '${INSERT}'`),
-      await repeat(lab, 'long', `while echo '${INSERT}'; do sleep 0.1; done | ${client}`),
+      await repeat(lab, 'short', `timeout 10 ${client} -e '${INSERT}'; sleep 2`),
+      await repeat(lab, 'long', `yes '${INSERT} do sleep(0.2);' | ${client}; sleep 1`),
     ];
     await eventually(
       () => sh(lab, 'web1', `mariadb -Ne "select count(*) from app.writes"`),

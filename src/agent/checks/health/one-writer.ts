@@ -89,7 +89,7 @@ function select(
   inputs: WriterInputs,
   nowMs: number,
 ): Selection {
-  const { members, usable, peers, hasClients, onTrial, patienceMs } = inputs;
+  const { members, usable, peers, hasClients, onTrial } = inputs;
   const current = members.find(({ id, weight }) => id === writer && weight > 0);
   const isVouched = peers.some((peer) => peer.writer === writer && peer.vouches);
   const others = members.filter((member) => member !== current && member.weight > 0);
@@ -100,12 +100,20 @@ function select(
   const failingSinceMs = earlierMs ?? nowMs;
   // A drain or a new topology is no fault of this director, whatever the peers still say.
   const hasLeft = current === undefined && (previous === writer || !hasClients);
-  // A director that alone cannot reach the writer should leave the clients to a peer, and not end their sessions.
-  const defers = isVouched && !hasLeft && !(hasClients && nowMs - failingSinceMs >= patienceMs);
-  // The peer is about to learn of the drain too.
-  if (defers && current === undefined && nowMs - failingSinceMs < NEWS_MS) return { awaits: 'peers', failingSinceMs };
-  if (defers || (current !== undefined && onTrial.includes(current.name))) return { failingSinceMs };
+  const wait = isVouched && !hasLeft ? waitForPeers(current, nowMs - failingSinceMs, inputs) : undefined;
+  if (wait !== undefined || onTrial.includes(current?.name ?? '')) return { ...wait, failingSinceMs };
   return { ...findSuccessor(others, previous, inputs), failingSinceMs };
+}
+
+/** A director that alone cannot use the writer should leave the clients to a peer, and not end their sessions. */
+function waitForPeers(
+  current: ServiceMember | undefined,
+  waitedMs: number,
+  inputs: WriterInputs,
+): Selection | undefined {
+  // The peers are about to learn of the drain too.
+  if (current === undefined && waitedMs < NEWS_MS) return { awaits: 'peers' };
+  return inputs.hasClients && waitedMs >= inputs.patienceMs ? undefined : {};
 }
 
 /** A primary that returns from a crash can still claim the role that another has got meanwhile. */
