@@ -70,7 +70,9 @@ describe.each(['vrrp', 'bgp'])('one writer among equals, with %s', (kind) => {
   it('is one again after directors that were apart have chosen two', async () => {
     const apart = { type: 'partition', director: 1, atS: 0, forS: 40 };
     const refusal = { type: 'refusal', director: 2, realservers: ['web1'], atS: 5, forS: 20 };
-    const { writers } = await play(GALERA, [apart, refusal], { kind });
+    const status = run(35, { listArguments: () => ['status', '--json'] });
+    const { writers, log } = await play(GALERA, [apart, refusal, status], { kind });
+    expect(log).toContain('service web has two writers: lb1 sends its clients to web1');
     expect(writers).toEqual(['web1', 'web1,web2', expect.stringMatching(/^web\d$/)]);
   });
 
@@ -103,7 +105,8 @@ describe('one writer among equals', () => {
   it('is the first in the list when the key is added', async () => {
     const before = edit(({ services }) => delete services.web.one_writer);
     const topology = edit(({ services }) => services.web.realservers.reverse());
-    const { writers, runs } = await play(GALERA, [apply(0, topology)], { topology: before });
+    const { writers, runs, log } = await play(GALERA, [apply(0, topology)], { topology: before });
+    expect(log).toMatch(/one_writer false -> true.*it gets one writer: the open connections of all other/s);
     expect([writers, runs[0].exitCode]).toEqual([['web1,web2,web3', 'web3'], 0]);
   });
 

@@ -32,6 +32,10 @@ describe('the ipvsadm export', () => {
     );
   });
 
+  it('gives only the first realserver of a service with one writer a weight', () => {
+    expect(formatIpvsadmRules(loadExample('galera')).match(/-w \d/g)).toEqual(['-w 1', '-w 0', '-w 0']);
+  });
+
   it('writes IPv6 addresses in brackets', () => {
     expect(formatIpvsadmRules(loadExample('ipv6'))).toContain('-a -t [fd77:1::101]:8080 -r [fd77:2::23]:80 -m -w 1\n');
   });

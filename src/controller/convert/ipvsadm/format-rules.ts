@@ -1,5 +1,6 @@
 /**
  * Exports the IPVS table in the format of `ipvsadm -R` and `ipvsadm -Sn`, assuming that all realservers are healthy.
+ * With `one_writer`, only the first one has a weight.
  */
 
 import { formatEndpoint } from '../../../model/address.ts';
@@ -40,7 +41,10 @@ function listKernelServices(service: ServiceConfig): KernelService[] {
 }
 
 function formatServiceRules(service: ServiceConfig, { words, port }: KernelService): string[] {
-  const { realservers } = service;
+  const writer = service.realservers.find(({ weight }) => weight > 0);
+  const realservers = service.realservers.map((own) =>
+    service.oneWriter && own !== writer ? { ...own, weight: 0 } : own,
+  );
   return [
     `${['-A', words, '-s', service.scheduler, ...buildPersistenceArgs(service), ...buildFlagArgs(service)].join(' ')}\n`,
     ...realservers.map((realserver) => `-a ${words} ${formatDestinationArgs(realserver, service, port)}\n`),

@@ -126,7 +126,9 @@ function warnOfRealservers(old: ServiceConfig, next: ServiceConfig): string[] {
     if (weight === 0 && destination.weight > 0) return [`${destination.name} gets no new connections (weight 0)`];
     if (weight !== undefined) return [];
     const who = names.has(destination.name) ? `${destination.name} at ${endpoint}` : destination.name;
-    return [`${who} gets no new connections; its open connections are cut ${formatDrainLimit(next)}`];
+    return [
+      `${who} gets no new connections; its open connections are cut ${next.oneWriter ? 'at once' : formatDrainLimit(next)}`,
+    ];
   });
 }
 
@@ -140,6 +142,12 @@ function formatDestination({ address, port }: DestinationConfig, { listen }: Ser
 const HASHING_SCHEDULERS: readonly string[] = ['sh', 'dh', 'mh'];
 
 function warnOfScheduling(old: ServiceConfig, next: ServiceConfig): string[] {
+  if (old.oneWriter !== next.oneWriter)
+    return [
+      next.oneWriter
+        ? 'it gets one writer: the open connections of all other realservers are cut'
+        : 'it no longer has one writer: several realservers can get connections',
+    ];
   const moves = 'returning clients can reach another realserver';
   if (old.persistence !== null && old.persistence.netmask !== next.persistence?.netmask)
     return [`persistence ${next.persistence === null ? 'ends' : 'restarts'}: ${moves}`];

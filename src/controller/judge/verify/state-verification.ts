@@ -28,6 +28,7 @@ import { verifyBlocks } from './block-state.ts';
 import { verifyExternalVips } from './external-vip-state.ts';
 import { verifyServices } from './service-state.ts';
 import { verifyInstance, verifyUnlistedInstances } from './vrrp-state.ts';
+import { verifyWriters } from './writer-state.ts';
 
 /** A peer counts as lost after this time, as it does in the agents. Agents send a peer sync message every second. */
 const PEER_TIMEOUT_MS = 10_000;
@@ -47,6 +48,7 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Fin
     ...verifyExternalVips(config, views),
     ...verifyAnnouncements(config, views),
     ...verifyBlocks(config, views),
+    ...verifyWriters(config, views),
     ...views
       .filter(isRead)
       .flatMap(({ director, state }) => [

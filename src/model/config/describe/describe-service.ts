@@ -11,7 +11,7 @@ import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-s
 
 export function describeService(config: ServiceConfig): object {
   const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = config;
-  const { failOpenShare, sorry, externalMark, ftpPorts, ...rest } = others;
+  const { failOpenShare, sorry, externalMark, ftpPorts, oneWriter, ...rest } = others;
   const common = findCommonChecks(realservers);
   return {
     listen: listen.length === 0 ? null : listen.map(describeListener),
@@ -26,6 +26,7 @@ export function describeService(config: ServiceConfig): object {
     realservers: realservers.map((destination) => describeDestination(destination, common.length)),
     checks: common.map(describeCheckKeys),
     ...service.describe(rest),
+    oneWriter: oneWriter ?? false,
     failOpen: { share: `${Math.round(failOpenShare * 100)}%` },
     sorry: sorry && describeSorry(sorry),
     name: null,
