@@ -67,13 +67,17 @@ async function expectSessionToSurvive(primary) {
   await waitForHealth();
 }
 
-beforeAll(() => startPatroni(lab(), 'lb2'), 900_000);
+beforeAll(async () => {
+  await startPatroni(lab(), 'lb2');
+  await sh(lab(), 'web1', `psql -h ${front('web1')} -U postgres -c 'create table writes (id serial)'`);
+}, 900_000);
+
+const listFrom = (first) => [first, ...HOSTS.filter((host) => host !== first)];
 
 describe('a Patroni cluster', () => {
   it('is healthy before and after a switchover and a maintenance of all hosts', LONG, async () => {
     printEventsOnFailure();
     await deploy({ services: { primary: toService(5432, '/primary'), replicas: toService(5433, '/replica') } });
-    await query(5432, 'create table writes (id serial)');
     await expectExit(0, 'doctor');
     expect(await findPrimary()).toBe('web1');
     expect(await query(5433, 'select pg_is_in_recovery()')).toBe('t');
@@ -102,36 +106,39 @@ describe('a Patroni cluster', () => {
         check_defaults: { interval: '2s' },
         services: { primary: { ...toService(5432, '/primary'), one_writer: isOne } },
       });
-      await expectSessionToSurvive('web3');
-      expect((await cli('events', '--since', '1m')).output).toContain('web3 does not have the role');
-      const times = [
-        await switchOver('web3', 'web1'),
-        await switchOver('web1', 'web2'),
-        await switchOver('web2', 'web3'),
-      ];
+      const [first, second, third] = listFrom(await findPrimary());
+      await expectSessionToSurvive(first);
+      expect((await cli('events', '--since', '1m')).output).toContain(`${first} does not have the role`);
+      const times = [await switchOver(first, second), await switchOver(second, third), await switchOver(third, first)];
       console.log(`one_writer: ${isOne}: writes resume ${times.join(', ')} ms after the promotion`);
     },
   );
 
   it('holds the VIP on the primary itself, and a replica is no fault', LONG, async () => {
     printEventsOnFailure();
+    const [primary, next, last] = listFrom(await findPrimary());
     await expectExit(0, 'destroy', '--yes');
     await write({
       directors: Object.fromEntries(HOSTS.map((name) => [name, { dip: { eth1: front(name) } }])),
       realservers: undefined,
       scripts: { primary: { run: ['/usr/bin/curl', '-fs', 'http://127.0.0.1:8008/primary'], timeout: '3s' } },
       vrrp: {
-        database: { vrid: 52, vips: [VIP], prefer: HOSTS, track: { scripts: [{ name: 'primary', role: true }] } },
+        database: {
+          vrid: 52,
+          vips: [VIP],
+          prefer: [last, next, primary],
+          track: { scripts: [{ name: 'primary', role: true }] },
+        },
       },
     });
     await expectExit(0, 'apply', '--yes');
     await expectExit(0, 'doctor');
-    expect([await findPrimary(), (await readStatus()).alarms]).toEqual(['web3', []]);
-    await expectSessionToSurvive('web3');
+    expect([await findPrimary(), (await readStatus()).alarms]).toEqual([primary, []]);
+    await expectSessionToSurvive(primary);
 
     const command = ['maintain', 'directors', '--run', 'systemctl restart patroni && echo x >>/run/again', '--yes'];
-    expect((await expectExit(3, ...command)).output).toContain('web3 is the only director with the role');
-    console.log(`with a tracker: writes resume ${await switchOver('web3', 'web1')} ms after the promotion`);
+    expect((await expectExit(3, ...command)).output).toContain(`${primary} is the only director with the role`);
+    console.log(`with a tracker: writes resume ${await switchOver(primary, next)} ms after the promotion`);
     await expectExit(0, ...command);
     for (const host of HOSTS) expect((await sh(lab(), host, 'cat /run/again')).trim()).toBe('x');
     await expectExit(0, 'doctor');

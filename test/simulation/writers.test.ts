@@ -127,6 +127,11 @@ describe('one writer with a role', () => {
     expect(findSecond('api: the writer is web3') - findSecond('web3 has the role')).toBeLessThan(0.1);
   });
 
+  it.each([20, 21.7, 23.4])('finds a primary that is promoted %i s after a crash within two retries', async (atS) => {
+    const { turns } = await play(PRIMARY, [fail(0, 50, 'api1'), switchOver(atS)]);
+    expect(turns.slice(1)).toEqual([[within(atS, 2.3), 'web3']]);
+  });
+
   it('is not the crashed primary that returns with its claim, which is an alarm', async () => {
     const doctor = run(35, { listArguments: () => ['doctor'] });
     const { writers, log, runs } = await play(PRIMARY, [fail(0, 20, 'api1'), switchOver(10), claim(0, 50), doctor]);

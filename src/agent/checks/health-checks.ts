@@ -54,6 +54,9 @@ interface EarlierResults {
   readonly hasTrialNames: boolean;
 }
 
+/** By default, Patroni and Sentinel promote a replica about 30 seconds after a crash. */
+const PROMOTION_MS = 60_000;
+
 export class HealthChecks {
   readonly prober: Prober;
   readonly policies: ServicePolicies;
@@ -140,6 +143,14 @@ export class HealthChecks {
       prober.runEarly([...probes, ...others].filter((own) => own !== key));
       if (isOneWriter) this.#options.onResult(`a probe of service ${name} has a new result`);
     }
+  }
+
+  /** The clients of a service whose writer has just failed wait for the next one, so it is sought more often. */
+  #searchRoles(): void {
+    const nowMs = this.#options.clock.now();
+    for (const [{ name }, { selected, failingSinceMs }] of this.policies.listWriters())
+      if (selected === null && failingSinceMs !== undefined && nowMs - failingSinceMs < PROMOTION_MS)
+        this.prober.runEarly(splitRoleProbes(this.prober.plan, this.policies.listProbeKeys(name)).roles, true);
   }
 
   #connectWriters(): NonNullable<ServicePoliciesOptions['writers']> | undefined {
@@ -273,6 +284,7 @@ export class HealthChecks {
     const { clock } = this.#options;
     this.selfDrains.update();
     this.policies.evaluate();
+    this.#searchRoles();
     this.confirmedChecks.update(this.#services);
     this.#fallbacks.save();
     const nowMs = clock.now();

@@ -151,13 +151,17 @@ export class Prober {
     return waiting.length;
   }
 
-  /** Runs these probes now, unless they are running or are already confirming a change. */
-  runEarly(keys: readonly string[]): void {
+  /**
+   * Runs these probes now, unless they are running or are already confirming a change.
+   * @param isRetry - whether each one waits for its `retry_delay` after its last start
+   */
+  runEarly(keys: readonly string[], isRetry = false): void {
     const nowMs = this.#options.clock.now();
     for (const key of keys) {
       const active = this.#probes.get(key);
       if (active === undefined || active.run !== null || active.state.contraryResults > 0) continue;
-      const earliestMs = Math.max(nowMs, (active.state.ranMs ?? 0) + MIN_EARLY_SPACING_MS);
+      const spacingMs = Math.max(MIN_EARLY_SPACING_MS, isRetry ? active.spec.timing.retryDelayMs : 0);
+      const earliestMs = Math.max(nowMs, (active.state.ranMs ?? 0) + spacingMs);
       if (earliestMs >= active.state.nextMs) continue;
       active.state = { ...active.state, nextMs: earliestMs };
       this.#schedule.set(key, earliestMs);

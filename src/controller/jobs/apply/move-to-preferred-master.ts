@@ -74,9 +74,17 @@ function planMove(directors: readonly HostRun[], instance: string): FailoverMove
   const preferred = [...directors].sort((a, b) => getPriority(b, instance) - getPriority(a, instance))[0];
   const master = directors.find((host) => getRole(host, instance) === 'MASTER');
   if (!preferred || !master || master === preferred || getRole(preferred, instance) !== 'BACKUP') return [];
+  if (followsRole(preferred, instance)) return [];
   const [to, from] = [preferred.target.wanted.host, master.target.wanted.host];
   const others = directors.map(({ target }) => target.wanted.host).filter((other) => other !== to && other !== from);
   return [{ instances: [instance], from, to, others, relayed: [], translated: [] }];
+}
+
+/** The database decides where such an instance is MASTER. */
+function followsRole(host: HostRun, instance: string): boolean {
+  const { groupMembers = [] } = host.target.wanted.director?.instances.find(({ name }) => name === instance) ?? {};
+  const group = getRunningInstances(host).filter(({ name }) => name === instance || groupMembers.includes(name));
+  return group.some(({ trackers }) => trackers.some(({ role }) => role));
 }
 
 async function runMove(run: Run, directors: readonly HostRun[], move: FailoverMove): Promise<boolean> {
