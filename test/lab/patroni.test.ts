@@ -31,8 +31,11 @@ async function query(port, sql) {
 }
 
 const findPrimary = async () => {
-  const address = await query(5432, 'insert into writes default values returning host(inet_server_addr())');
-  return HOSTS.find((host) => front(host) === address);
+  const name = await query(
+    5432,
+    "insert into writes default values returning pg_read_file('/proc/sys/kernel/hostname')",
+  );
+  return HOSTS.find((host) => host === name);
 };
 const waitForHealth = () =>
   eventually(
@@ -116,7 +119,9 @@ describe('a Patroni cluster', () => {
 
   it('holds the VIP on the primary itself, and a replica is no fault', LONG, async () => {
     printEventsOnFailure();
-    const [primary, next, last] = listFrom(await findPrimary());
+    const members = JSON.parse(await sh(lab(), 'web1', `${PATRONICTL} list --format json`));
+    const [primary, next, last] = listFrom(members.find(({ Role }) => Role === 'Leader').Member);
+    await write({ services: { primary: toService(5432, '/primary') } });
     await expectExit(0, 'destroy', '--yes');
     await write({
       directors: Object.fromEntries(HOSTS.map((name) => [name, { dip: { eth1: front(name) } }])),
