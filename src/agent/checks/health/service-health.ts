@@ -168,7 +168,7 @@ function chooseWriter(
   return { writer, standbys: null, waiting: new Set(waiting.map(({ name }) => name)) };
 }
 
-/** Without a writer, healthy realservers serve nobody. */
+/** Healthy realservers do not count towards the quorum while no writer is selected. */
 function limitToWriter(weight: HealthyWeight, writer: WriterState | undefined): HealthyWeight {
   if (writer?.selected !== null) return weight;
   return { alive: 0, undecided: writer.awaits === undefined ? 0 : weight.alive + weight.undecided };

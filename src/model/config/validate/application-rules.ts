@@ -60,6 +60,17 @@ function checkRoles(context: RuleContext): void {
   }
 }
 
+function warnAboutPresumedRoles({ config, report }: RuleContext): void {
+  const roles = config.instances.flatMap(({ track }) => track.scripts).filter(({ role }) => role);
+  for (const { name, start } of config.scripts)
+    if (start !== 'unknown' && roles.some((own) => own.name === name))
+      report(
+        ['scripts', name, 'start'],
+        '`start` has no effect on a tracker with `role: true`, which waits for a result',
+        { severity: 'warning', expected: 'no `start`' },
+      );
+}
+
 function checkAnnouncementTrackers({ config, report }: RuleContext): void {
   for (const { name, directors, onQuorumLoss, track } of config.bgp?.announcements ?? []) {
     if (directors.length > 1 || onQuorumLoss === 'withdraw' || (track.scripts ?? track.processes) === undefined)
@@ -85,6 +96,7 @@ function checkSupervisedCommands({ config, report }: RuleContext): void {
 export const APPLICATION_RULES: readonly Rule[] = [
   { requires: ['directors', 'scripts', 'sync_groups'], requiresValidNames: true, check: reportOnce(checkHandOvers) },
   { requires: ['directors', 'scripts', 'sync_groups'], requiresValidNames: true, check: reportOnce(checkRoles) },
+  { requires: ['scripts'], requiresValidNames: true, check: warnAboutPresumedRoles },
   { requires: ['directors'], check: checkAnnouncementTrackers },
   { requires: [], check: checkSupervisedCommands },
 ];

@@ -1,5 +1,7 @@
 /** Validates `one_writer`, and finds the database services that risk two writers or their quiet sessions. */
 
+import { listAnnouncedVips } from '../bgp.ts';
+import type { Config } from '../config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../connection-sync.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import { formatDuration } from '../duration.ts';
@@ -27,7 +29,14 @@ function findDatabase({ listen, realservers }: ServiceConfig): string | undefine
   return [...ports, ...translated].map((port) => DATABASE_PORTS[port]).find(Boolean);
 }
 
-function checkOneWriter(service: ServiceConfig, { report, rawServices }: RuleContext): void {
+/** Only a director that knows that it has the clients can choose a writer for the others. */
+function hasOwnVips({ listen }: ServiceConfig, config: Config): boolean {
+  const held = config.instances.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address);
+  const own = new Set([...held, ...listAnnouncedVips(config)]);
+  return listen.length > 0 && listen.every(({ address }) => own.has(address));
+}
+
+function checkOneWriter(service: ServiceConfig, { config, report, rawServices }: RuleContext): void {
   const { name, realservers, onFail, scheduler } = service;
   const raw = rawServices.get(name);
   if (!service.oneWriter || raw === undefined) return;
@@ -40,6 +49,7 @@ function checkOneWriter(service: ServiceConfig, { report, rawServices }: RuleCon
     [waitsForPersistentClients(service), ['drain', 'persistent'], '`wait`, which keeps persistent clients on the old writer', '`persistent: move`'],
     [refusesClientsAtWeightZero(service), ['scheduler'], `the scheduler ${scheduler} without fallback, which refuses the clients of the other realservers`, 'the default scheduler'],
     [raw.per_director.some(([, own]) => own['realservers'] !== undefined), ['per_director'], 'realservers that differ between the directors', 'the same `realservers` on all directors'],
+    [!hasOwnVips(service, config), ['one_writer'], 'a VIP that neither VRRP nor BGP manages, because the directors cannot tell which of them has the clients', 'only VIPs from `vrrp` or `bgp` in `listen`'],
   ] as const;
   for (const [applies, steps, what, expected] of conflicts)
     if (applies) report(['services', name, ...steps], `\`one_writer\` cannot be used with ${what}`, { expected });

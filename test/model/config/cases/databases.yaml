@@ -104,3 +104,16 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 scripts: { leader: { run: [/usr/local/bin/is-leader] } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { processes: [{ name: postgres, role: true, on_fail: hand_over }] } } }
 #! 4:108: vrrp.one.track.processes[0].role: `hand_over` would leave the VIPs on a director without the role (expected no `on_fail` in this entry)
+--- # one writer on a VIP that another program holds
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
+external_vips: [10.0.0.9]
+realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
+services: { db: { listen: 10.0.0.9:4000, mode: dr, checks: [{ http: /, port: 9200 }], one_writer: true } }
+#! 5:99: services.db.one_writer: `one_writer` cannot be used with a VIP that neither VRRP nor BGP manages, because the directors cannot tell which of them has the clients (expected only VIPs from `vrrp` or `bgp` in `listen`)
+--- # a tracked role that starts as up
+cluster: a
+directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
+scripts: { leader: { run: [/usr/local/bin/is-leader], start: up } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { scripts: [{ name: leader, role: true }] } } }
+#! 3:62: warning: scripts.leader.start: `start` has no effect on a tracker with `role: true`, which waits for a result (expected no `start`)
