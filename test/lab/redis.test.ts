@@ -251,39 +251,55 @@ describe('a Redis primary behind a VIP', () => {
     for (const host of HOSTS) expect((await sh(lab(), host, 'cat /run/maintained')).trim()).toBe('x');
   });
 
-  it('copies the connections again after only the BACKUP has reset them', LONG, async () => {
-    printEventsOnFailure();
-    const idle = startClient('idle', OURS);
-    for (const _ of [1, 2, 3]) await idle.ask('PING\r\n');
-    await eventually(
-      () => countEntries('lb2', primary),
-      (count) => count > 0,
-      30_000,
-    );
-    await sh(lab(), primary, `iptables-legacy -A INPUT -s ${front('lb2')} -p tcp --dport 6379 -j DROP`);
-    await eventually(
-      () => countEntries('lb2', primary),
-      (count) => count === 0,
-      30_000,
-    );
-    await sh(lab(), primary, 'iptables-legacy -F');
-    await waitForHealth();
-    await eventually(
-      () => countEntries('lb2', primary),
-      (count) => count > 0,
-      10_000,
-    );
-    await powerOff(lab(), 'lb1');
-    await eventually(
-      () => findVipOwners(lab(), VIP, ['lb2']),
-      (owners) => owners.length === 1,
-      30_000,
-    );
-    expect((await idle.ask('PING\r\n')).answer).toContain('PONG');
-    await powerOn(lab(), 'lb1');
-    await waitForHealth();
-    await expectExit(0, 'failover', '--to', 'lb1');
-  });
+  it(
+    'keeps the connections on a BACKUP that gets no answer, and copies them again after a wrong one',
+    LONG,
+    async () => {
+      printEventsOnFailure();
+      const idle = startClient('idle', OURS);
+      for (const _ of [1, 2, 3]) await idle.ask('PING\r\n');
+      await eventually(
+        () => countEntries('lb2', primary),
+        (count) => count > 0,
+        30_000,
+      );
+      const probes = `-s ${front('lb2')} -p tcp --dport 6379`;
+      const repair = () => sh(lab(), primary, 'iptables-legacy -F; iptables-legacy -t nat -F');
+      onTestFinished(repair);
+      const droppedAt = Date.now();
+      await sh(lab(), primary, `iptables-legacy -A INPUT ${probes} -j DROP`);
+      await eventually(
+        () => listEvents('lb2', 'check.role_lost'),
+        (events) => events.some(({ at }) => at > droppedAt),
+        30_000,
+      );
+      expect(await countEntries('lb2', primary)).toBeGreaterThan(0);
+      // nginx answers in place of Redis.
+      await sh(lab(), primary, `iptables-legacy -t nat -A PREROUTING ${probes} -j REDIRECT --to-ports 80`);
+      await eventually(
+        () => countEntries('lb2', primary),
+        (count) => count === 0,
+        60_000,
+      );
+      await repair();
+      await waitForHealth();
+      await eventually(
+        () => countEntries('lb2', primary),
+        (count) => count > 0,
+        10_000,
+      );
+      await powerOff(lab(), 'lb1');
+      await eventually(
+        () => findVipOwners(lab(), VIP, ['lb2']),
+        (owners) => owners.length === 1,
+        30_000,
+      );
+      expect((await idle.ask('PING\r\n')).answer).toContain('PONG');
+      await powerOn(lab(), 'lb1');
+      await waitForHealth();
+      await expectExit(0, 'failover', '--to', 'lb1');
+    },
+  );
 
   it('moves the writes after a power loss of the primary', LONG, async () => {
     printEventsOnFailure();
