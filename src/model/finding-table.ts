@@ -97,7 +97,7 @@ export const FINDINGS = {
   'state.no_share': [WARNING, 'owner', 'A director announces, but gets no traffic.'],
   'state.tables_differ': [WARNING, 'owner', 'The directors choose different realservers for one client.'],
   'state.table_not_programmed': [DOWN, 'ipvs', 'The IPVS table lacks a service, or cannot be written.'],
-  'state.two_writers': [OUTAGE, 'ipvs', 'Directors with clients use different writers for one service.'],
+  'state.two_writers': [OUTAGE, 'ipvs', 'The clients of one database are sent to different writers.'],
   'state.no_healthy_realserver': [{ ...DOWN, maintain: 'ignore' }, 'checks', 'A service has no healthy realserver.'],
   'state.realserver_down': [{ ...PROBLEM, status: 'ignore' }, 'checks', 'A realserver fails a check.'],
   'state.check_pending': [UNTESTED, 'checks', 'A check has no result yet.'],

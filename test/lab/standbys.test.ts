@@ -1,6 +1,6 @@
-/** Tests two normal realservers and two standbys under load. The lab's third director is the fourth realserver. */
+/** Tests standbys under load, and spare writers. The lab's third director is the fourth realserver. */
 import { describe, expect, it } from 'vitest';
-import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
+import { getAddress, getAddress6 } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
 import { sendRequests, sh } from './cluster-commands.ts';
@@ -8,7 +8,7 @@ import { HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
 const lab = labForTests({ fresh: true, scaleOut: true });
-const { expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
+const { cli, expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const [NORMAL, STANDBYS, ALL] = [
   ['web1', 'web2'],
   ['lb3', 'web3'],
@@ -112,5 +112,37 @@ describe('two normal realservers and two standbys', () => {
   it('fail no request while both normal ones drain and return, with NAT', LONG, async () => {
     printEventsOnFailure();
     await drainAndReturn('nat');
+  });
+});
+
+describe('an IPv4 and an IPv6 service with one writer', () => {
+  const VIP6 = 'fd77:1::100';
+  const toAddresses = (host) => [getAddress(host, 'front'), getAddress6(host, 'front')];
+  const toService = (listen) => ({ listen, mode: 'dr', checks: [{ http: '/' }], one_writer: true });
+  const askBoth = async () => {
+    const answers = await Promise.all([URL, `http://[${VIP6}]/`].map((url) => sendRequests(lab(), url, 4)));
+    return answers.flatMap(Object.keys).join();
+  };
+
+  it('move together if only IPv6 fails, and stay together through a failover', LONG, async () => {
+    printEventsOnFailure();
+    await expectExit(0, 'destroy', '--yes');
+    await deploy({
+      directors: Object.fromEntries(['lb2', 'lb1'].map((name) => [name, { dip: { eth1: toAddresses(name) } }])),
+      realservers: Object.fromEntries(HOSTS.toReversed().map((name) => [name, { rip: toAddresses(name) }])),
+      vrrp: { public: { vrid: 51, vips: [VIP], extra_vips: [VIP6], prefer: ['lb1', 'lb2'] } },
+      services: { four: toService(`${VIP}:80`), six: toService(`[${VIP6}]:80`) },
+    });
+    expect(await askBoth()).toBe('web3,web3');
+    await sh(lab(), 'web3', 'ip6tables-legacy -A INPUT -p tcp --dport 80 -j DROP');
+    await eventually(askBoth, (names) => names === 'web2,web2', 90_000);
+    await sh(lab(), 'web3', 'ip6tables-legacy -F');
+    await eventually(
+      () => cli('doctor'),
+      ({ exitCode }) => exitCode === 0,
+      90_000,
+    );
+    await expectExit(0, 'failover', '--to', 'lb2');
+    expect(await askBoth()).toBe('web2,web2');
   });
 });

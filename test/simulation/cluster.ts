@@ -43,7 +43,7 @@ export class Cluster {
   readonly lines = [];
   /** Each function says whether a realserver refuses a director. */
   readonly outages = new Set();
-  /** Each list has realservers that work, but fail their ordinary checks. */
+  /** Each list has realservers, or addresses of them, that work, but fail their ordinary checks. */
   readonly brokenPages = new Set();
   /** Each function gives the fault of a director's proxy, `dead` or `frozen`, if it has one. */
   readonly proxyFaults = new Set();
@@ -151,7 +151,7 @@ export class Cluster {
     const isReachable = this.network.connects(director.name, 'realservers', 'eth2');
     if (!isReachable) await sleep(timing.timeoutMs);
     const machine = toMachine(path?.address ?? address);
-    const member = { machine, hasRole: check.role, isChecked: !check.role, hasTypo: hasTypo(check) };
+    const member = { machine, address, hasRole: check.role, isChecked: !check.role, hasTypo: hasTypo(check) };
     if (path) Object.assign(member, { isCheckedViaVip: true, path: [path.mode, address] });
     if (!isReachable) return { ok: false, latencyMs: 1, error: 'no answer' };
     if (!this.passes(director, member))
@@ -177,10 +177,11 @@ export class Cluster {
 
   /** Whether all checks of a service's member would pass now. */
   passes(director, member) {
-    const { machine, isChecked, hasRole, hasTypo } = member;
+    const { machine, address, isChecked, hasRole, hasTypo } = member;
     if (hasTypo || !this.hasRole(member) || ((isChecked || hasRole) && !this.works(director, machine))) return false;
     if (member.isCheckedViaVip && !this.answers(member)) return false;
-    for (const broken of this.brokenPages) if (isChecked && broken.includes(machine)) return false;
+    for (const broken of this.brokenPages)
+      if (isChecked && (broken.includes(machine) || broken.includes(address))) return false;
     return true;
   }
 
@@ -252,10 +253,10 @@ export class Cluster {
     return announcing.length > 0 ? announcing : list(LAST_RESORT_INTERFACE);
   }
 
-  /** Returns the realservers to which a director's kernel sends new connections of the service on a port. */
+  /** Returns the realservers to which a director's kernel sends new connections of the services on a port. */
   listWeighted(director, port) {
-    const service = director.setup.services.find(({ id }) => id === `port ${port}`);
-    return this.listServing(director, service).map(({ machine }) => machine);
+    const services = director.setup.services.filter(({ config }) => config.listen[0].port === port);
+    return services.flatMap((service) => this.listServing(director, service)).map(({ machine }) => machine);
   }
 
   /** Returns the members of a service that get new connections. */

@@ -230,8 +230,9 @@ export class Director {
     );
   }
 
-  isDrained(name) {
-    return this.overrides.some(({ realserver }) => realserver === name);
+  isDrained(name, service?) {
+    const isOfService = (own) => service === undefined || (own.service ?? service) === service;
+    return this.overrides.some((own) => own.realserver === name && isOfService(own));
   }
 
   /** Returns what the agent knows about a realserver's own drain. */

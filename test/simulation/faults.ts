@@ -5,6 +5,7 @@
  */
 import * as fc from 'fast-check';
 import { COMMANDS } from './commands.ts';
+import { MACHINES } from './site.ts';
 
 const director = fc.integer({ min: 1, max: 4 });
 const program = fc.constantFrom('supervisor', 'vrrp');
@@ -193,6 +194,14 @@ export const FAULTS = {
     isShared: true,
     describe: ({ realservers }) => `${realservers.join(', ')} work, but fail their checks`,
     begin: ({ cluster, realservers }) => include(cluster.brokenPages, [...realservers]),
+  },
+  address: {
+    needs: 'hasWriters',
+    weight: 3,
+    fields: { address: fc.constantFrom(...MACHINES.web1, ...MACHINES.web2) },
+    isShared: true,
+    describe: ({ address }) => `the checks of the address ${address} fail`,
+    begin: ({ cluster, address }) => include(cluster.brokenPages, [address]),
   },
   switchover: {
     needs: 'hasPools',

@@ -2,6 +2,7 @@
 import { buildProbePlan } from '../../src/agent/checks/health/probes-from-config.ts';
 import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { getWeightScale } from '../../src/model/config/scheduler-traits.ts';
+import { groupByWriter } from '../../src/model/config/shared-writers.ts';
 import { getDestinationLabel } from '../../src/model/destination-label.ts';
 import { memoize } from '../../src/model/memoize.ts';
 import { GATEWAY, hasTypo, REPORTED_WEIGHT, toMachine } from './site.ts';
@@ -35,6 +36,8 @@ export const readConfig = memoize(({ config, self }) => {
   const scripts = config.scripts.filter(({ name }) => tracked.includes(name));
   return {
     services,
+    /** The services with `one_writer`, grouped by the writer that they share. */
+    databases: groupByWriter(config.services).map((group) => services.filter((own) => group.includes(own.config))),
     byVip: Map.groupBy(services, ({ vip }) => vip),
     /** The first VIPs that the director may serve. */
     vips: groups.filter(({ directors }) => directors.includes(self)).map(({ vip }) => vip),
@@ -79,7 +82,7 @@ function readService(config, groups, destinations) {
   return {
     config,
     /** The first listener, which no edit changes. */
-    id: `port ${listen[0].port}`,
+    id: `port ${listen[0].port}${family === 6 ? ' over IPv6' : ''}`,
     vip: groups.find(({ addresses }) => addresses.includes(listen[0].address)).vip,
     kernelKeys: ids.map(serviceKey),
     scale: getWeightScale(config),

@@ -3,8 +3,9 @@
 /** The host number of each machine that can be a realserver. The last three are spare. */
 const NUMBERS = { web1: 21, web2: 22, web3: 23, api1: 24, low: 11, high: 31, sorry: 40 };
 
+/** The IPv6 addresses sort in the opposite order, so that nothing can rely on one order for both families. */
 export const MACHINES = Object.fromEntries(
-  Object.entries(NUMBERS).map(([name, number]) => [name, [`10.9.1.${number}`, `fd09:1::${number}`]]),
+  Object.entries(NUMBERS).map(([name, number]) => [name, [`10.9.1.${number}`, `fd09:1::${99 - number}`]]),
 );
 export const [VIP, SECOND_VIP, GATEWAY, ROUTED_VIP] = ['10.9.0.100', '10.9.0.101', '10.9.1.100', '10.9.9.100'];
 export const [VIP6, ROUTED_VIP6] = ['fd09::100', 'fd09:9::100'];

@@ -27,7 +27,7 @@ export const DEFAULT_SETTINGS = {
   hasWriters: false,
   /** Whether the realservers drain themselves. */
   hasSelfDrain: false,
-  /** Whether `web` has an IPv6 VIP and IPv6 realservers. */
+  /** Whether `web` has an IPv6 VIP and IPv6 realservers. With `hasWriters`, `web4` is the same service for IPv4. */
   hasIpv6: false,
   /** See `editTopology`. */
   edits: [],
@@ -72,6 +72,7 @@ export function buildTopology(settings) {
     web: toService(hasIpv6 ? `[${vip6}]:80` : `${vip}:80`, 'web1', 'web2', 'web3'),
     api: toService(`${kind === 'two-instances' ? SECOND_VIP : vip}:81`, 'api1'),
   };
+  if (settings.hasWriters && hasIpv6) services.web4 = toService(`${vip}:80`, 'web1', 'web2', 'web3');
   if (hasPools) addRole(services.api);
   if (settings.hasWriters) for (const service of Object.values(services)) service.one_writer = true;
   else if (hasPools) addStandby(services.web);

@@ -151,7 +151,8 @@ export class Traffic {
     const [works, hasRole] = [cluster.works(own, member.machine), cluster.hasRole(member)];
     const isGood = cluster.passes(own, member);
     const isDrained =
-      own.isDrained(member.name) || own.findSelfDrain(service.config.name, member.name)?.isNeeded === false;
+      own.isDrained(member.name, service.config.name) ||
+      own.findSelfDrain(service.config.name, member.name)?.isNeeded === false;
     if (!works || !hasRole) state.troubleMs = nowMs;
     state.failingMs = isGood ? undefined : (state.failingMs ?? nowMs);
     if (!isGood) state.failedMs = nowMs;

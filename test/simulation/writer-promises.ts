@@ -19,24 +19,31 @@ export class WriterPromises {
 
   check() {
     const cluster = this.#cluster;
-    const all = cluster.directors.flatMap((own) =>
-      own.setup.services
-        .filter(({ config }) => config.oneWriter)
-        .map((service) => ({
-          own,
-          service,
-          machines: cluster.listServing(own, service).map(({ machine }) => machine),
-        })),
+    const databases = Map.groupBy(
+      cluster.directors.flatMap((own) => this.#listTables(own)),
+      ({ database }) => database,
     );
-    if (all.length === 0) this.#writers.clear();
-    else this.#noteContacts();
-    for (const [id, tables] of Map.groupBy(all, ({ service }) => service.id)) {
+    if (databases.size > 0) this.#noteContacts();
+    for (const id of this.#writers.keys()) if (!databases.has(id)) this.#writers.delete(id);
+    for (const [id, tables] of databases) {
       // A director without the key sends its clients anywhere.
-      if (tables.length < cluster.directors.length) this.#writers.delete(id);
+      if (new Set(tables.map(({ own }) => own)).size < cluster.directors.length) this.#writers.delete(id);
       const used = tables.filter(({ own, service }) => own.answers && cluster.claims(own, service.vip));
       this.#checkOne(id, used);
       this.#checkStays(id, tables, used);
     }
+  }
+
+  #listTables(own) {
+    return own.setup.databases.flatMap((sharing) =>
+      sharing.map((service) => ({
+        own,
+        service,
+        key: `${own.name} ${service.id}`,
+        database: sharing.map(({ id }) => id).join(' and '),
+        machines: this.#cluster.listServing(own, service).map(({ machine }) => machine),
+      })),
+    );
   }
 
   #noteContacts() {
@@ -67,22 +74,24 @@ export class WriterPromises {
     const { nowMs } = this.#cluster.time;
     const before = this.#writers.get(id);
     const causes = before?.causes ?? new Map();
-    for (const table of tables) if (!this.#canKeep(table, before?.machine, tables)) causes.set(table.own, nowMs);
-    for (const { own } of used) causes.set(`${own.name} has clients`, nowMs);
+    for (const table of tables) if (!this.#canKeep(table, before?.machine, tables)) causes.set(table.key, nowMs);
+    for (const { key } of used) causes.set(`${key} has clients`, nowMs);
     const [machine] = used.find(({ machines }) => machines.length === 1)?.machines ?? [];
     if (machine === undefined) return;
     this.#writers.set(id, { machine, causes, usedMs: nowMs });
     if (before === undefined || before.machine === machine) return;
     const isRecent = (key) => causes.get(key) >= before.usedMs - this.#promises.bounds.settleMs;
-    if (!tables.some(({ own }) => isRecent(own) && isRecent(`${own.name} has clients`)))
+    if (!tables.some(({ key }) => isRecent(key) && isRecent(`${key} has clients`)))
       this.#promises.break(17, `${id} moves from ${before.machine} to ${machine} without a cause`);
   }
 
   #canKeep({ own, service }, machine, tables) {
     const member = service.members.find((its) => its.machine === machine);
     if (!(member?.weight > 0) || !this.#cluster.passes(own, member) || own.isDamped(member)) return false;
-    if (own.isDrained(member.name) || own.findSelfDrain(service.config.name, member.name)) return false;
+    if (own.isDrained(member.name, service.config.name) || own.findSelfDrain(service.config.name, member.name))
+      return false;
     // A director that has been alone may not know the writer.
-    return tables.length === 1 || tables.some((other) => other.own !== own && !this.#isApart(own, other.own));
+    const peers = tables.filter((other) => other.own !== own);
+    return peers.length === 0 || peers.some((other) => !this.#isApart(own, other.own));
   }
 }

@@ -1,7 +1,7 @@
 /** Plays the faults of databases that have one writer: behind a service, and with the VIP on the database hosts. */
 import { describe, expect, it } from 'vitest';
 import { toApply } from './commands.ts';
-import { VIP } from './site.ts';
+import { MACHINES, VIP } from './site.ts';
 import { playStory } from './story.ts';
 import { buildTopology, DEFAULT_SETTINGS } from './topology.ts';
 
@@ -114,6 +114,61 @@ describe('one writer among equals', () => {
     const { writers, runs } = await play(GALERA, [
       { type: 'maintain', machines: ['web1', 'web2', 'web3'], atS: 0, forS: 1 },
     ]);
+    expect([writers, runs[0].exitCode]).toEqual([['web1', 'web2'], 0]);
+  });
+});
+
+describe.each(['vrrp', 'bgp'])('an IPv4 and an IPv6 service of one database, with %s', (kind) => {
+  const settings = { kind, hasIpv6: true };
+  const failIpv6 = (forS, ...hosts) =>
+    hosts.map((host) => ({ type: 'address', address: MACHINES[host][1], atS: 0, forS }));
+
+  it('move together if one of them cannot use the writer', async () => {
+    expect((await play(GALERA, failIpv6(60, 'web1'), settings)).writers).toEqual(['web1', 'web2']);
+  });
+
+  it('keep the writer through a short fault of one of them, and the other keeps its sessions', async () => {
+    const { writers, resets } = await play(GALERA, failIpv6(12, 'web1'), settings);
+    expect(writers).toEqual(['web1']);
+    expect(resets.map(([, address]) => address)).not.toContain(MACHINES.web1[0]);
+  });
+
+  it('keep the writer if one of them can use no realserver', async () => {
+    const { writers, resets } = await play(GALERA, failIpv6(60, 'web1', 'web2', 'web3'), settings);
+    expect([writers, resets]).toEqual([['web1'], []]);
+  });
+
+  it('leave a dead writer as soon as one service does', async () => {
+    const { turns } = await play(GALERA, [fail(0, 20, 'web1')], settings);
+    expect(turns.slice(1)).toEqual([[within(0, 7.5), 'web2']]);
+  });
+
+  it('move together when the writer is drained in one of them', async () => {
+    const drain = run(5, { listArguments: () => ['drain', 'web1', '--service', 'web4'] });
+    const undrain = run(20, { listArguments: () => ['undrain', 'web1', '--service', 'web4'] });
+    expect((await play(GALERA, [drain, undrain], settings)).writers).toEqual(['web1', 'web2']);
+  });
+
+  it('have one writer again after directors that were apart have each chosen a new one', async () => {
+    const faults = [
+      { type: 'partition', director: 1, atS: 0, forS: 70 },
+      { type: 'refusal', director: 1, realservers: ['web1', 'web2'], atS: 15, forS: 40 },
+      { type: 'refusal', director: 2, realservers: ['web1'], atS: 15, forS: 40 },
+    ];
+    const { writers } = await play(GALERA, faults, settings);
+    expect(writers.slice(-2)).toEqual(['web3,web2', expect.stringMatching(/^web[23]$/)]);
+  });
+
+  it.each(['web', 'web4'])('keep the current writer when %s is added', async (added) => {
+    const before = edit(({ services }) => delete services[added], settings);
+    const faults = [
+      fail(0, 20, 'web1'),
+      apply(
+        50,
+        edit(() => {}, settings),
+      ),
+    ];
+    const { writers, runs } = await play(GALERA, faults, { ...settings, topology: before });
     expect([writers, runs[0].exitCode]).toEqual([['web1', 'web2'], 0]);
   });
 });

@@ -294,8 +294,8 @@ function isTimeDependent({ failOpen, standbys, writer }: ServiceHealth, nowMs: n
 }
 
 function reportWriter(record: ServiceRecord): ServiceChange[] {
-  const { service, health, snapshot, writer: before } = record;
-  record.writer = describeWriter(health, snapshot?.members ?? []);
+  const { service, rules, health, snapshot, writer: before } = record;
+  record.writer = describeWriter(health, snapshot?.members ?? [], rules.writer?.hasClients === true);
   return record.writer ? listWriterChanges(service, before, record.writer) : [];
 }
 

@@ -10,12 +10,14 @@ import type { ServiceMember } from './health/service-member.ts';
 export function describeWriter(
   { writer, waiting }: ServiceHealth,
   members: readonly ServiceMember[],
+  hasClients: boolean,
 ): WriterReport | undefined {
   if (writer === undefined) return undefined;
   const findName = (wanted: string | null): string | null => members.find(({ id }) => id === wanted)?.name ?? null;
   return {
     realserver: writer.awaits === undefined ? findName(writer.selected) : null,
     chosen: findName(writer.choice.writer),
+    hasClients,
     waiting: [...waiting],
     claimants: listSecondWriters(writer, members),
   };

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
 import { dictionary } from '../../model/config/field-schemas.ts';
+import { groupByWriter } from '../../model/config/shared-writers.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
@@ -10,6 +11,7 @@ import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { NO_CHOICE, type WriterChoice, type WriterFacts, type WriterState } from './health/one-writer.ts';
+import { identifyWriter } from './realserver-state-cache.ts';
 
 export interface WritersOptions extends Runtime {
   readonly stateFolder: string;
@@ -29,9 +31,27 @@ const toId = memoize(({ listen: [first], mark }: ServiceConfig) =>
     .slice(0, 8),
 );
 
-const listIds = memoize(
-  ({ config }: StoredConfig) => new Set(config.services.filter((own) => own.oneWriter).map(toId)),
+/** Returns the services that share the writer of each service, which is among them, by its ID. */
+const indexGroups = memoize(
+  ({ config }: StoredConfig) =>
+    new Map(groupByWriter(config.services).flatMap((group) => group.map((service) => [toId(service), group]))),
 );
+
+const listMemberIds = memoize((service: ServiceConfig) =>
+  service.realservers.map((own) => identifyWriter(service, own)),
+);
+
+/** A realserver has another ID in each address family. Services that share a writer list it in the same place. */
+function translate(writer: string | null, from: ServiceConfig, to: ServiceConfig): string | null {
+  return listMemberIds(to)[listMemberIds(from).indexOf(writer ?? '')] ?? writer;
+}
+
+function findTieBreakers(service: ServiceConfig, group: readonly ServiceConfig[]): WriterFacts['tieBreakers'] {
+  const first = group.reduce((best, own) => (toId(own) < toId(best) ? own : best));
+  return new Map(
+    first === service ? [] : listMemberIds(service).map((id) => [id, translate(id, service, first) ?? id]),
+  );
+}
 
 /** A note is `SERVICE TERM WRITER FLAGS`. The flag `c` stands for `hasClients`, and `v` for `vouches`. */
 const parseNotes = memoize(
@@ -76,13 +96,24 @@ export class Writers {
   readFacts(): (service: ServiceConfig) => SharedFacts {
     const { clock, view, listServed } = this.#options;
     const [served, peers] = [listServed(), view.peers.all.filter((peer) => isInContact(peer, clock.now()))];
-    return (service) => ({
-      hasClients: served.has(service.name),
-      peers: peers.flatMap(({ lastMessage }) => {
-        const note = lastMessage?.writers && parseNotes(lastMessage.writers).get(toId(service));
-        return note ? { ...note, hears: !lastMessage.isRecipientUnheard } : [];
-      }),
-    });
+    const here = { notes: parseNotes(this.notes), hears: true };
+    const elsewhere = peers.flatMap(({ lastMessage: message }) =>
+      message?.writers ? { notes: parseNotes(message.writers), hears: !message.isRecipientUnheard } : [],
+    );
+    return (service) => {
+      const found = view.stored && indexGroups(view.stored).get(toId(service));
+      const group = found?.includes(service) ? found : [service];
+      const listNotes = (sharing: ServiceConfig): WriterFacts['peers'] =>
+        (sharing === service ? elsewhere : [here, ...elsewhere]).flatMap(({ notes, hears }) => {
+          const note = notes.get(toId(sharing));
+          return note ? { ...note, writer: translate(note.writer, sharing, service), hears } : [];
+        });
+      return {
+        hasClients: served.has(service.name),
+        peers: group.flatMap(listNotes),
+        tieBreakers: findTieBreakers(service, group),
+      };
+    };
   }
 
   /** Whether the facts have changed since the last call. */
@@ -109,7 +140,7 @@ export class Writers {
     const { stored } = this.#options.view;
     if (stored === null) return;
     const installed = [...this.#installed].map(([service, { choice }]) => [toId(service), choice] as const);
-    const kept = Object.entries(this.#saved).filter(([id]) => listIds(stored).has(id));
+    const kept = Object.entries(this.#saved).filter(([id]) => indexGroups(stored).has(id));
     const choices = Object.fromEntries([...kept, ...installed]);
     if (JSON.stringify(choices) === JSON.stringify(this.#saved)) return;
     this.#saved = choices;

@@ -228,13 +228,21 @@ export class Supervisor {
 
   #shareWriters(): void {
     const { writers, checks, peerSync } = this.components;
-    if (writers.install(checks.policies.listWriters())) peerSync.broadcast();
+    if (writers.install(checks.policies.listWriters())) {
+      peerSync.broadcast();
+      this.#followWriters();
+    }
     writers.save();
   }
 
+  #followWriters(): void {
+    const { writers, ipvsController } = this.components;
+    if (writers.hasNews()) ipvsController.scheduleReconcile('there is news about a writer');
+  }
+
   #onPeerSync(): void {
-    const { roles, keyRotation, resync, writers, ipvsController } = this.components;
-    if (writers.hasNews()) ipvsController.scheduleReconcile('the directors have news about a writer');
+    const { roles, keyRotation, resync } = this.components;
+    this.#followWriters();
     keyRotation.advance();
     resync.update();
     this.#updateRoles();

@@ -73,6 +73,8 @@ export const policyState = z.object({
       realserver: z.string().nullable(),
       /** The writer that the directors have last agreed on. It may be failing. */
       chosen: z.string().nullable(),
+      /** Whether this director is the MASTER of one of the service's VIPs, or announces one. */
+      hasClients: z.boolean(),
       /** The other realservers that pass their checks. */
       waiting: z.array(z.string()),
       /** The other realservers that claim the role too. */

@@ -3,6 +3,7 @@
  *
  * The directors tell each other a choice with a term, and all follow the highest term. Only a director that has clients
  * raises the term. One without clients may use a stand-in, which becomes its choice when the clients arrive.
+ * Services that share a writer agree in the same way: each counts as a peer of the others, also on one director.
  */
 import type { ServiceMember } from './service-member.ts';
 
@@ -28,6 +29,8 @@ export interface WriterFacts {
   readonly hasClients: boolean;
   /** The peers that are in contact. One that does not hear this director cannot follow it. */
   readonly peers: readonly (WriterNote & { readonly hears: boolean })[];
+  /** What decides between two writers of the same term, if that is not their `id`. It is the same for all peers. */
+  readonly tieBreakers: ReadonlyMap<string | null, string>;
   /** The members whose checks are on trial, so that a failure may be a mistake in the topology. */
   readonly onTrial: readonly string[];
 }
@@ -66,14 +69,18 @@ export function updateWriter(before: WriterState, inputs: WriterInputs, nowMs: n
 
 /** Clients leave a writer that works only for one that works for other clients. */
 function followPeers({ choice, selected }: WriterState, inputs: WriterInputs): WriterChoice {
-  const { term, writer } = inputs.peers.reduce<WriterChoice>((best, peer) => (beats(peer, best) ? peer : best), choice);
+  const { term, writer } = inputs.peers.reduce<WriterChoice>(
+    (best, peer) => (beats(peer, best, inputs) ? peer : best),
+    choice,
+  );
   const isNeeded = inputs.peers.some((peer) => peer.writer === writer && peer.hasClients && peer.vouches);
   const stays = writer !== choice.writer && selected === choice.writer && inputs.hasClients && !isNeeded;
   return stays && isSteady(selected, inputs) ? { term: term + 1, writer: selected } : { term, writer };
 }
 
-function beats(one: WriterChoice, other: WriterChoice): boolean {
-  return one.term === other.term ? (one.writer ?? '') > (other.writer ?? '') : one.term > other.term;
+function beats(one: WriterChoice, other: WriterChoice, { tieBreakers }: WriterFacts): boolean {
+  const rank = ({ writer }: WriterChoice): string => tieBreakers.get(writer) ?? writer ?? '';
+  return one.term === other.term ? rank(one) > rank(other) : one.term > other.term;
 }
 
 function isSteady(id: string | null | undefined, { usable }: WriterInputs): boolean {

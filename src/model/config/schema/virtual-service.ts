@@ -249,7 +249,7 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
   one_writer: optional(
     flag,
     'false, and `validate` warns if the service looks like a database with two writers',
-    'Whether at most one realserver gets connections. All directors choose the same one. It stays while it passes its checks, and the order of `realservers` decides otherwise. The connections of all other realservers are reset. Set `false` for a pool of readers, to turn the warning off.',
+    'Whether at most one realserver gets connections. All directors choose the same one. It stays while it passes its checks, and the order of `realservers` decides otherwise. The connections of all other realservers are reset. Services without a role check share one writer if they list the same realservers and ports in the same order. Set `false` for a pool of readers, to turn the warning off.',
     'true',
   ),
   fail_back: optional(

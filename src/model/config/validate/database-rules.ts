@@ -1,11 +1,13 @@
 /** Validates `one_writer`, and finds the database services that risk two writers or their quiet sessions. */
 
+import { type Family, getFamily } from '../../address.ts';
 import { listAnnouncedVips } from '../bgp.ts';
 import type { Config } from '../config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../connection-sync.ts';
 import { waitsForPersistentClients } from '../drain-policy.ts';
 import { formatDuration } from '../duration.ts';
 import type { CheckConfig } from '../health-check.ts';
+import { groupByWriter, listWriterCandidates } from '../shared-writers.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { refusesClientsAtWeightZero } from './scheduler-rules.ts';
@@ -111,12 +113,38 @@ function warnAboutQuietSessions(service: ServiceConfig, { config, report }: Rule
   );
 }
 
-export const DATABASE_RULES: readonly Rule[] = [checkOneWriter, warnAboutTwoWriters, warnAboutQuietSessions].map(
-  (check) => ({
-    requires: ['realservers', 'groups'],
-    requiresValidNames: true,
-    check(context) {
-      for (const service of context.config.services) check(service, context);
-    },
-  }),
-);
+function listFamilies(group: readonly ServiceConfig[]): Set<Family> {
+  return new Set(group.flatMap(({ listen }) => listen.map(({ address }) => getFamily(address))));
+}
+
+/** In one address family, lists that begin differently are the usual way to give each application its own writer. */
+function checkSeparateWriters({ config, report }: RuleContext): void {
+  const firstUsers = new Map<string, readonly ServiceConfig[]>();
+  for (const group of groupByWriter(config.services)) {
+    const [service] = group;
+    if (service === undefined) continue;
+    const candidates = listWriterCandidates(service);
+    for (const earlier of new Set(candidates.map((candidate) => firstUsers.getOrInsert(candidate, group)))) {
+      const [other] = earlier;
+      if (other === undefined || other === service) continue;
+      const isDualStack = listFamilies(group).isDisjointFrom(listFamilies(earlier));
+      if (!isDualStack && service.realservers[0]?.name !== other.realservers[0]?.name) continue;
+      report(
+        ['services', service.name, 'one_writer'],
+        `services ${other.name} and ${service.name} lead to the same database, but each would choose its own writer, because their lists of realservers differ`,
+        { ...(!isDualStack && { severity: 'warning' }), expected: 'the same `realservers` in the same order in both' },
+      );
+    }
+  }
+}
+
+function forEachService(check: (service: ServiceConfig, context: RuleContext) => void): Rule['check'] {
+  return (context) => {
+    for (const service of context.config.services) check(service, context);
+  };
+}
+
+export const DATABASE_RULES: readonly Rule[] = [
+  ...[checkOneWriter, warnAboutTwoWriters, warnAboutQuietSessions].map(forEachService),
+  checkSeparateWriters,
+].map((check) => ({ requires: ['realservers', 'groups'], requiresValidNames: true, check }));
