@@ -232,19 +232,32 @@ describe('redis', () => {
 describe('galera', () => {
   const recipe = setUpRecipe('galera', { hasDatabases: true, scaleOut: true });
   const ask = () => recipe.ask(`timeout 10 ${recipe.request}`, 'lb3');
-  const INSERT = 'insert into app.writes (host, at) values (@@hostname, unix_timestamp(now(3)));';
+  const toInsert = (isLong) =>
+    `insert into app.writes (host, at, is_long) values (@@hostname, unix_timestamp(now(3)), ${isLong});`;
+
+  /** The long session mostly waits for an answer, so it hangs unless the director resets it. */
+  async function waitForWriter(host) {
+    await recipe.waitFor(host, ask);
+    const newest = 'select host from app.writes where is_long order by at desc limit 1';
+    await eventually(
+      () => sh(recipe.lab(), host, `mariadb -Ne "${newest}" || :`),
+      (name) => name.trim() === host,
+      60_000,
+    );
+  }
 
   it('has one writer through its crash and return, a failover and a drain', { timeout: 1_500_000 }, async () => {
     const lab = recipe.lab();
-    const table = 'create database app; create table app.writes (id serial primary key, host text, at double)';
+    const table =
+      'create database app; create table app.writes (id serial primary key, host text, at double, is_long bool)';
     await startGalera(lab, `${toLabAddresses(recipe.settings)} ${table}; create user app; grant all on app.* to app`);
     await recipe.apply();
     expect(await ask()).toBe('web1');
     // One client connects for each write. The other keeps its session as long as it can.
     const client = `mariadb -h ${VIP} -u app --connect-timeout 2`;
     const stops = [
-      await repeat(lab, 'short', `timeout 10 ${client} -e '${INSERT}'; sleep 2`),
-      await repeat(lab, 'long', `yes '${INSERT} do sleep(0.2);' | ${client}; sleep 1`),
+      await repeat(lab, 'short', `timeout 10 ${client} -e '${toInsert(false)}'; sleep 2`),
+      await repeat(lab, 'long', `yes '${toInsert(true)} do sleep(0.2);' | ${client}; sleep 1`),
     ];
     await eventually(
       () => sh(lab, 'web1', `mariadb -Ne "select count(*) from app.writes"`),
@@ -252,7 +265,7 @@ describe('galera', () => {
       60_000,
     );
     await powerOff(lab, 'web1');
-    await recipe.waitFor('web2', ask);
+    await waitForWriter('web2');
     await powerOn(lab, 'web1');
     await recipe.repair();
     await recipe.losePower('lb1', 'web2', ask);
@@ -260,10 +273,10 @@ describe('galera', () => {
     expect(await ask()).toBe('web2');
     // The drained writer works, so only the reset keeps its session from writing.
     expect(await recipe.cli('drain', 'db2', '--wait')).toMatchObject({ exitCode: 0 });
-    await recipe.waitFor('web1', ask);
+    await waitForWriter('web1');
     expect(await recipe.cli('undrain', 'db2')).toMatchObject({ exitCode: 0 });
     await recipe.fault();
-    await recipe.waitFor('web2', ask);
+    await waitForWriter('web2');
     await recipe.repair();
     for (const stop of stops) await stop();
 

@@ -48,12 +48,16 @@ export const listSystemTablePages: ListTablePages = async function* ({ withOrigi
 
 export interface TableLimits {
   readonly maxMs: number;
+  /** The lines to read even after `maxMs`. A busy host can need that time for a table that is small. */
+  readonly minLines?: number;
   /** The most items to collect. */
   readonly maxItems?: number;
 }
 
 /** A read blocks a thread of the pool until this much is listed, which takes long in a large table. */
 const CHUNK_BYTES = 16_384;
+/** The additional time for `minLines`. */
+const MAX_OVERTIME_MS = 5_000;
 
 /**
  * Reads the table until its end or a limit. A table that is missing, because IPVS is not loaded, is empty.
@@ -63,15 +67,21 @@ const CHUNK_BYTES = 16_384;
 export async function readConnectionTable<Item>(
   path: string,
   parse: (line: string) => Item | undefined,
-  { maxMs, maxItems = Number.POSITIVE_INFINITY }: TableLimits,
+  { maxMs, minLines = 0, maxItems = Number.POSITIVE_INFINITY }: TableLimits,
 ): Promise<{ readonly found: Item[]; readonly isWhole: boolean }> {
   const found: Item[] = [];
   const input = createReadStream(path, { encoding: 'latin1', highWaterMark: CHUNK_BYTES });
   let timer: NodeJS.Timeout | undefined;
   const isWhole = await new Promise<boolean>((resolve, reject) => {
-    timer = setTimeout(() => resolve(false), maxMs);
+    let [lines, isLate] = [0, false];
+    timer = setTimeout(() => {
+      isLate = true;
+      if (lines >= minLines) resolve(false);
+      else timer = setTimeout(resolve, MAX_OVERTIME_MS, false);
+    }, maxMs);
     createInterface({ input })
       .on('line', (line) => {
+        if (++lines > minLines && isLate) return resolve(false);
         const item = input.destroyed ? undefined : parse(line);
         if (item === undefined) return;
         if (found.length < maxItems) found.push(item);

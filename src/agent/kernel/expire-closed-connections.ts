@@ -60,8 +60,8 @@ const EXPIRY_WAIT_MS = 1_100;
 const MAX_READ_MS = 500;
 /** The same limit if nothing waits for the result. */
 const MAX_BACKGROUND_READ_MS = 30_000;
-/** The clients that these limits leave out learn of a reset at their next packet. */
-const RESET_LIMITS = { maxMs: 250, maxItems: 10_000 };
+/** The clients that these limits leave out learn of a reset at their next packet. One that awaits a reply sends none. */
+const RESET_LIMITS = { maxMs: 250, minLines: 10_000, maxItems: 10_000 };
 
 export const systemClosedConnections: ClosedConnections = {
   async expire(vips, endpoint) {

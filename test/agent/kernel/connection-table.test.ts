@@ -3,7 +3,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } fr
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { readConnectionTable } from '../../../src/agent/kernel/connection-table.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'table-'));
@@ -22,6 +22,19 @@ it('ends at its time limit while a read blocks, and then closes the file', async
   await expect.poll(() => writer.write('more\n').catch((error) => error.code)).toBe('EPIPE');
   await writer.close();
   expect(result.found).toHaveLength(2);
+});
+
+it.each([
+  [0, { found: [], isWhole: false }],
+  [2, { found: ['a', 'b'], isWhole: false }],
+  [3, { found: ['a', 'b', 'c'], isWhole: true }],
+])('reads %d lines although a busy host has used up its time', async (minLines, expected) => {
+  writeFileSync(join(folder, 'three'), 'a\nb\nc\n');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const reading = readConnectionTable(join(folder, 'three'), keep, { maxMs: 250, minLines });
+  vi.advanceTimersByTime(250);
+  expect(await reading).toEqual(expected);
 });
 
 it.each([
