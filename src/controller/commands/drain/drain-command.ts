@@ -17,6 +17,7 @@ import {
   buildDrainBodies,
   findDrainObjections,
   findDrainWarnings,
+  findWriterWarnings,
   getDrainTimeout,
   TIMEOUT_ACTIONS,
   type TimeoutAction,
@@ -127,7 +128,8 @@ async function run(names: readonly string[], options: DrainCommandOptions): Prom
     const { config, subjects, states } = session;
     enforceObjections(findDrainObjections(config, states, subjects), options.force ?? false, output);
     const isWaiting = options.wait === true || durations.timeoutMs !== null || options.onTimeout !== undefined;
-    for (const caution of findDrainWarnings(config, subjects)) output.warn(caution);
+    const cautions = [...findDrainWarnings(config, subjects), ...findWriterWarnings(states, subjects)];
+    for (const caution of cautions) output.warn(caution);
     const waitMs = isWaiting ? (durations.timeoutMs ?? getDrainTimeout(config, subjects)) : null;
     const { realservers, failures, warnings } = await executeDrain(
       session,

@@ -13,6 +13,7 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers, isManualWeight } from '../../../model/status/drain.ts';
+import { findWriter, isListed } from '../../../model/status/roles-and-standbys.ts';
 import { findOtherNames, findUnlistedQuorumLosses } from './unapplied-topology.ts';
 
 export interface DrainRequest {
@@ -190,6 +191,21 @@ export function findDrainWarnings({ services, ipvs }: Config, targets: readonly 
   return [
     `the topology sets net.ipv4.vs.conn_reuse_mode to 0: on kernels older than Linux 5.16, clients of ${names} that reuse a source port within two minutes may still reach a drained realserver`,
   ];
+}
+
+/** Warns that a drain does not let the sessions of a writer end by themselves. */
+export function findWriterWarnings(states: readonly AgentState[], targets: readonly DrainTarget[]): string[] {
+  return targets.flatMap(({ realserver, services }) => {
+    const own = services.filter((service) =>
+      states.some((state) => {
+        const { realserver: writer, hasClients } = findWriter(state, service) ?? {};
+        return hasClients && isListed(writer ? [writer] : [], realserver);
+      }),
+    );
+    return own.length === 0
+      ? []
+      : `${realserver} is the writer of ${own.join(' and ')}, so its open connections are reset as soon as another realserver takes over`;
+  });
 }
 
 /** Returns the longest `drain.timeout` of the affected services, in ms. */
