@@ -125,8 +125,8 @@ export class Traffic {
     const peers = cluster.directors.filter((other) => other !== own && cluster.exchanges(own, other));
     const leaders = config.oneWriter ? [...peers.filter((other) => cluster.claims(other, vip)), own, ...peers] : [];
     const [writer] = leaders.flatMap((other) => {
-      const service = other.setup.services.find((its) => its.id === id && its.config.oneWriter);
-      return service ? cluster.listServing(other, service) : [];
+      const sharing = other.setup.databases.find((services) => services.some((its) => its.id === id)) ?? [];
+      return sharing.flatMap((service) => cluster.listServing(other, service));
     });
     return writer?.machine;
   }

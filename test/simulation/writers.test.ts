@@ -1,7 +1,7 @@
 /** Plays the faults of databases that have one writer: behind a service, and with the VIP on the database hosts. */
 import { describe, expect, it } from 'vitest';
 import { toApply } from './commands.ts';
-import { MACHINES, VIP } from './site.ts';
+import { MACHINES, ROUTED_VIP, ROUTED_VIP6, VIP } from './site.ts';
 import { playStory } from './story.ts';
 import { buildTopology, DEFAULT_SETTINGS } from './topology.ts';
 
@@ -76,6 +76,12 @@ describe.each(['vrrp', 'bgp'])('one writer among equals, with %s', (kind) => {
     expect(writers).toEqual(['web1', 'web1,web2', expect.stringMatching(/^web\d$/)]);
   });
 
+  it('stays when it gets another name', async () => {
+    const topology = JSON.parse(JSON.stringify(edit(() => {}, { kind })).replaceAll('"web1"', '"db1"'));
+    const { writers, resets, runs } = await play(GALERA, [apply(0, topology)], { kind });
+    expect([writers, resets, runs[0].exitCode]).toEqual([['web1'], [], 0]);
+  });
+
   it('moves when it leaves the topology, and loses its sessions', async () => {
     const topology = edit(({ services }) => services.web.realservers.shift(), { kind });
     const { writers, resets, runs } = await play(GALERA, [apply(0, topology)], { kind });
@@ -146,7 +152,9 @@ describe.each(['vrrp', 'bgp'])('an IPv4 and an IPv6 service of one database, wit
   it('move together when the writer is drained in one of them', async () => {
     const drain = run(5, { listArguments: () => ['drain', 'web1', '--service', 'web4'] });
     const undrain = run(20, { listArguments: () => ['undrain', 'web1', '--service', 'web4'] });
-    expect((await play(GALERA, [drain, undrain], settings)).writers).toEqual(['web1', 'web2']);
+    const { writers, log } = await play(GALERA, [drain, undrain], settings);
+    expect(writers).toEqual(['web1', 'web2']);
+    expect(log).toContain('web1 is the writer of web4, so its open connections are reset');
   });
 
   it('have one writer again after directors that were apart have each chosen a new one', async () => {
@@ -157,6 +165,13 @@ describe.each(['vrrp', 'bgp'])('an IPv4 and an IPv6 service of one database, wit
     ];
     const { writers } = await play(GALERA, faults, settings);
     expect(writers.slice(-2)).toEqual(['web3,web2', expect.stringMatching(/^web[23]$/)]);
+  });
+
+  it('keep the same realserver if all drain themselves', async () => {
+    const realservers = ['web1', 'web2', 'web3'];
+    const reboot = { type: 'selfDrain', realservers, reason: 'shutdown', atS: 0, forS: 10 };
+    const { log } = await play(GALERA, [reboot], { ...settings, hasSelfDrain: true });
+    expect(log).toContain('because web, web4 cannot do without it');
   });
 
   it.each(['web', 'web4'])('keep the current writer when %s is added', async (added) => {
@@ -170,6 +185,21 @@ describe.each(['vrrp', 'bgp'])('an IPv4 and an IPv6 service of one database, wit
     ];
     const { writers, runs } = await play(GALERA, faults, { ...settings, topology: before });
     expect([writers, runs[0].exitCode]).toEqual([['web1', 'web2'], 0]);
+  });
+});
+
+describe('an IPv4 and an IPv6 service of one database, with an announcement each', () => {
+  it('move together although all directors have withdrawn the one that fails', async () => {
+    const settings = { kind: 'bgp', hasIpv6: true };
+    const announce = {
+      four: { vips: [ROUTED_VIP], on_quorum_loss: 'withdraw' },
+      six: { vips: [ROUTED_VIP6], on_quorum_loss: 'withdraw' },
+    };
+    const topology = edit(({ bgp }) => Object.assign(bgp, { announce }), settings);
+    const fault = { type: 'address', address: MACHINES.web1[1], atS: 0, forS: 60 };
+    const { writers, log } = await play(GALERA, [fault], { ...settings, topology });
+    expect(log).toMatch(/lb1 .*announcement six: withdrawn/);
+    expect(writers).toEqual(['web1', 'web2']);
   });
 });
 

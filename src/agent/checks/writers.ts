@@ -43,7 +43,7 @@ const listMemberIds = memoize((service: ServiceConfig) =>
 
 /** A realserver has another ID in each address family. Services that share a writer list it in the same place. */
 function translate(writer: string | null, from: ServiceConfig, to: ServiceConfig): string | null {
-  return listMemberIds(to)[listMemberIds(from).indexOf(writer ?? '')] ?? writer;
+  return from === to ? writer : (listMemberIds(to)[listMemberIds(from).indexOf(writer ?? '')] ?? null);
 }
 
 function findTieBreakers(service: ServiceConfig, group: readonly ServiceConfig[]): WriterFacts['tieBreakers'] {
@@ -106,7 +106,13 @@ export class Writers {
       const listNotes = (sharing: ServiceConfig): WriterFacts['peers'] =>
         (sharing === service ? elsewhere : [here, ...elsewhere]).flatMap(({ notes, hears }) => {
           const note = notes.get(toId(sharing));
-          return note ? { ...note, writer: translate(note.writer, sharing, service), hears } : [];
+          if (note === undefined) return [];
+          return {
+            ...note,
+            writer: translate(note.writer, sharing, service),
+            hears,
+            isOtherService: sharing !== service,
+          };
         });
       return {
         hasClients: served.has(service.name),

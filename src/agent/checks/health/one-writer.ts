@@ -25,10 +25,17 @@ export interface WriterNote extends WriterChoice {
   readonly vouches: boolean;
 }
 
+export interface WriterPeer extends WriterNote {
+  /** A peer that does not hear this director cannot follow it. */
+  readonly hears: boolean;
+  /** Set for another service that shares the writer. It cannot take over the clients of this one. */
+  readonly isOtherService: boolean;
+}
+
 export interface WriterFacts {
   readonly hasClients: boolean;
-  /** The peers that are in contact. One that does not hear this director cannot follow it. */
-  readonly peers: readonly (WriterNote & { readonly hears: boolean })[];
+  /** The peers that are in contact. */
+  readonly peers: readonly WriterPeer[];
   /** What decides between two writers of the same term, if that is not their `id`. It is the same for all peers. */
   readonly tieBreakers: ReadonlyMap<string | null, string>;
   /** The members whose checks are on trial, so that a failure may be a mistake in the topology. */
@@ -60,7 +67,12 @@ export function updateWriter(before: WriterState, inputs: WriterInputs, nowMs: n
   const { selected = null, ...found } = select(followed, before.selected, earlierMs, inputs, nowMs);
   const isNew = inputs.hasClients && selected !== null && (selected !== followed.writer || followed.term === 0);
   const choice = isNew ? { term: followed.term + 1, writer: selected } : followed;
-  if (selected === null || selected !== choice.writer) return { choice, selected, ...found, vouches: false };
+  if (selected === null) return { choice, selected, ...found, vouches: false };
+  if (selected !== choice.writer) {
+    // A stand-in lets the director take the clients. They must not reach it while another service uses the writer.
+    const isContested = inputs.peers.some((peer) => peer.isOtherService && peer.vouches && peer.writer !== selected);
+    return { choice, selected, ...found, awaits: isContested ? 'peers' : undefined, vouches: false };
+  }
   // The old writer must have left the table of each director with clients before the new one enters this table.
   const isInUse = before.selected === selected && before.awaits === undefined;
   const mustWait = !isInUse && inputs.peers.some((peer) => peer.hasClients && peer.hears && peer.writer !== selected);
@@ -120,7 +132,8 @@ function waitForPeers(
 ): Selection | undefined {
   // The peers are about to learn of the drain too.
   if (current === undefined && waitedMs < NEWS_MS) return { awaits: 'peers' };
-  return inputs.hasClients && waitedMs >= inputs.patienceMs ? undefined : {};
+  const isLeftToPeer = inputs.peers.some((peer) => !peer.isOtherService && (peer.hasClients || peer.vouches));
+  return (inputs.hasClients || !isLeftToPeer) && waitedMs >= inputs.patienceMs ? undefined : {};
 }
 
 /** A primary that returns from a crash can still claim the role that another has got meanwhile. */

@@ -47,6 +47,8 @@ export function isOverdue({ reason, seenMs, isDenied }: SelfDrain, returnWithinM
 
 export interface DrainCandidate {
   readonly address: Address;
+  /** The realserver's first RIP, which is the same in its IPv4 and IPv6 services. */
+  readonly host: Address;
   /** What it adds to the quorum. It is 0 unless it passes all its checks and no operator has drained it. */
   readonly weight: number;
   readonly drains: readonly SelfDrain[];
@@ -60,7 +62,7 @@ export function chooseNeeded(members: readonly DrainCandidate[], quorum: number)
   const getUntil = ({ drains }: DrainCandidate): number => Math.min(...drains.map(({ until }) => until));
   const waiting = members
     .filter(({ weight, drains }) => weight > 0 && drains.length > 0 && !drains.some(({ hasLeft }) => hasLeft))
-    .sort((a, b) => getUntil(b) - getUntil(a) || compareAddresses(a.address, b.address));
+    .sort((a, b) => getUntil(b) - getUntil(a) || compareAddresses(a.host, b.host));
   let alive = members.reduce((sum, { weight, drains }) => sum + (drains.length === 0 ? weight : 0), 0);
   const needed = new Set<Address>();
   for (const { address, weight } of waiting) {

@@ -42,6 +42,9 @@ function toKey({ service, address }: Membership, isStatus: boolean): string {
 }
 
 const groupByAddress = memoize(({ realservers }: ServiceConfig) => Map.groupBy(realservers, ({ address }) => address));
+const indexFirstRips = memoize(
+  ({ realservers }: Config) => new Map(realservers.map(({ name, rips }) => [name, rips[0]])),
+);
 
 export class SelfDrains {
   /** The list is replaced after each change, so callers can compare it by identity. */
@@ -155,6 +158,7 @@ export class SelfDrains {
       .filter(({ unused }) => !unused)
       .map((own) => ({
         address: own.address,
+        host: (this.#config && indexFirstRips(this.#config).get(own.name)) ?? own.address,
         weight: this.#weigh(service, own),
         drains: [false, true].flatMap(
           (isStatus) => this.#drains.get(toKey({ service: service.name, address: own.address }, isStatus)) ?? [],
