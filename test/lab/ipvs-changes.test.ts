@@ -60,14 +60,16 @@ it('every realserver serves after a change to NAT and back, while old connection
 });
 
 it('plan names a file that turns off ip_forward, and status raises an alarm when it has', async () => {
-  await sh(lab(), 'lb1', "echo 'net.ipv4.ip_forward = 0' >>/etc/sysctl.conf");
+  // An earlier file in this lab may have moved the VIP.
+  const [master] = await findVipOwners(lab(), VIP);
+  await sh(lab(), master, "echo 'net.ipv4.ip_forward = 0' >>/etc/sysctl.conf");
   try {
     expect(await readOutput('plan')).toContain('/etc/sysctl.conf sets net.ipv4.ip_forward to 0');
-    await sh(lab(), 'lb1', 'sysctl -q -p');
+    await sh(lab(), master, 'sysctl -q -p');
     await waitForStatus('ip_forward is 0, must be 1: NAT is down');
     expect(await readOutput('doctor')).toContain('ip_forward is 0, must be 1: NAT is down. /etc/sysctl.conf sets it.');
   } finally {
-    await sh(lab(), 'lb1', "sed -i '$d' /etc/sysctl.conf; sysctl -qw net.ipv4.ip_forward=1");
+    await sh(lab(), master, "sed -i '$d' /etc/sysctl.conf; sysctl -qw net.ipv4.ip_forward=1");
   }
   const handOver = 'automatic failover: ip_forward is 0';
   await waitForStatus(handOver);

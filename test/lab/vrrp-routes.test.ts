@@ -123,7 +123,7 @@ it('undoes an apply with a route that the kernel refuses, and reports the route 
   expect(refused.exitCode).not.toBe(0);
   await expectMaster('lb1');
   expect((await run('apply', '--yes', '--force')).exitCode).not.toBe(0);
-  expect((await run('status')).output).toContain('web is MASTER, but cannot add route');
+  expect((await run('status')).output).toContain('lb1, the MASTER of web, cannot add route');
 });
 
 it('leaves no route and no interface after destroy', async () => {
