@@ -26,7 +26,7 @@ export class UnknownRouterTable {
 
   list(instance: string, nowMs: number): UnknownRouterEntry[] {
     return this.#listUnexpired(instance, nowMs).filter(
-      ({ isKnown, sinceMs }) => !isKnown || nowMs - sinceMs >= MISMATCH_GRACE_MS,
+      ({ isKnown, sinceMs, atMs }) => !isKnown || atMs - sinceMs >= MISMATCH_GRACE_MS,
     );
   }
 

@@ -33,6 +33,8 @@ it('lists a known peer only after its mismatch has lasted a minute', () => {
     table.record('public', unknownRouter({ isKnown: true }), nowMs);
     expect(table.list('public', nowMs)).toEqual([]);
   }
+  expect(table.list('public', 60_000)).toEqual([]);
+  table.record('public', unknownRouter({ isKnown: true }), 60_000);
   expect(table.list('public', 60_000)).toHaveLength(1);
 });
 
