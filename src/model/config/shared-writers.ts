@@ -6,17 +6,17 @@ import { memoize } from '../memoize.ts';
 import { hasRoleCheck } from './roles-and-standbys.ts';
 import type { ServiceConfig } from './virtual-service.ts';
 
-/** Names each destination by its realserver and the ports that it gets there, such as `db1 3306/tcp`. */
-export function listWriterCandidates({ oneWriter, realservers, listen }: ServiceConfig): string[] {
+/** Lists for each destination where its connections arrive, such as `db1 3306/tcp`. */
+export function listWriterCandidates({ oneWriter, realservers, listen }: ServiceConfig): string[][] {
   if (!oneWriter || realservers.some(hasRoleCheck)) return [];
   return realservers.map(({ name, port }) => {
-    const ports = new Set(listen.map((listener) => `${port || listener.port}/${listener.protocol}`));
-    return `${name} ${[...ports].sort().join(' ')}`;
+    const ports = new Set(listen.map((listener) => `${name} ${port || listener.port}/${listener.protocol}`));
+    return [...ports].sort();
   });
 }
 
 /** Returns the services with `one_writer`, grouped by the writer that they share. A group has one list of realservers. */
 export const groupByWriter = memoize((services: readonly ServiceConfig[]): ServiceConfig[][] => {
   const all = services.filter(({ oneWriter }) => oneWriter);
-  return [...Map.groupBy(all, (service) => listWriterCandidates(service).join() || service).values()];
+  return [...Map.groupBy(all, (service) => listWriterCandidates(service).join(';') || service).values()];
 });

@@ -123,7 +123,7 @@ function checkSeparateWriters({ config, report }: RuleContext): void {
   for (const group of groupByWriter(config.services)) {
     const [service] = group;
     if (service === undefined) continue;
-    const candidates = listWriterCandidates(service);
+    const candidates = listWriterCandidates(service).flat();
     for (const earlier of new Set(candidates.map((candidate) => firstUsers.getOrInsert(candidate, group)))) {
       const [other] = earlier;
       if (other === undefined || other === service) continue;
@@ -131,8 +131,11 @@ function checkSeparateWriters({ config, report }: RuleContext): void {
       if (!isDualStack && service.realservers[0]?.name !== other.realservers[0]?.name) continue;
       report(
         ['services', service.name, 'one_writer'],
-        `services ${other.name} and ${service.name} lead to the same database, but each would choose its own writer, because their lists of realservers differ`,
-        { ...(!isDualStack && { severity: 'warning' }), expected: 'the same `realservers` in the same order in both' },
+        `services ${other.name} and ${service.name} lead to the same database, but each would choose its own writer, because their realservers or ports differ`,
+        {
+          ...(!isDualStack && { severity: 'warning' }),
+          expected: 'the same ports in both, and the same `realservers` in the same order',
+        },
       );
     }
   }

@@ -133,7 +133,7 @@ realservers: { db1: { rip: [10.0.0.21, "fd00::21"] }, db2: { rip: [10.0.0.22, "f
 services:
   a: { listen: 10.0.0.9:4000, mode: dr, checks: [{ http: /, port: 9200 }], one_writer: true }
   b: { listen: "[fd00::9]:4000", mode: dr, checks: [{ http: /, port: 9200 }], one_writer: true }
-#! 7:91: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their lists of realservers differ (expected the same `realservers` in the same order in both)
+#! 7:91: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their realservers or ports differ (expected the same ports in both, and the same `realservers` in the same order)
 --- # a dual-stack database with two orders
 cluster: a
 directors: { lb1: { dip: { eth1: [10.0.0.1, "fd00::1"] } }, lb2: { dip: { eth1: [10.0.0.2, "fd00::2"] } } }
@@ -142,7 +142,7 @@ realservers: { db1: { rip: [10.0.0.21, "fd00::21"] }, db2: { rip: [10.0.0.22, "f
 services:
   a: { listen: 10.0.0.9:4000, mode: dr, realservers: [db1, db2], checks: [{ http: /, port: 9200 }], one_writer: true }
   b: { listen: "[fd00::9]:4000", mode: dr, realservers: [db2, db1], checks: [{ http: /, port: 9200 }], one_writer: true }
-#! 7:116: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their lists of realservers differ (expected the same `realservers` in the same order in both)
+#! 7:116: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their realservers or ports differ (expected the same ports in both, and the same `realservers` in the same order)
 --- # a dual-stack database with two orders and a role
 cluster: a
 directors: { lb1: { dip: { eth1: [10.0.0.1, "fd00::1"] } }, lb2: { dip: { eth1: [10.0.0.2, "fd00::2"] } } }
@@ -167,7 +167,7 @@ realservers: { db1: { rip: [10.0.0.21, "fd00::21"] }, db2: { rip: [10.0.0.22, "f
 services:
   a: { listen: 10.0.0.9:4000, mode: dr, realservers: [db1, db2, db3], checks: [{ http: /, port: 9200 }], one_writer: true }
   b: { listen: 10.0.0.8:4000, mode: dr, realservers: [db1, db3, db2], checks: [{ http: /, port: 9200 }], one_writer: true }
-#! 7:118: warning: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their lists of realservers differ (expected the same `realservers` in the same order in both)
+#! 7:118: warning: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their realservers or ports differ (expected the same ports in both, and the same `realservers` in the same order)
 --- # two databases on the same hosts
 cluster: a
 directors: { lb1: { dip: { eth1: [10.0.0.1, "fd00::1"] } }, lb2: { dip: { eth1: [10.0.0.2, "fd00::2"] } } }
@@ -176,3 +176,12 @@ realservers: { db1: { rip: [10.0.0.21, "fd00::21"] }, db2: { rip: [10.0.0.22, "f
 services:
   a: { listen: 10.0.0.9:4000, mode: dr, realservers: [db1, db2, db3], checks: [{ http: /, port: 9200 }], one_writer: true }
   b: { listen: 10.0.0.9:4001, mode: dr, realservers: [db1, db2], checks: [{ http: /, port: 9200 }], one_writer: true }
+--- # a dual-stack database with a further port for IPv4
+cluster: a
+directors: { lb1: { dip: { eth1: [10.0.0.1, "fd00::1"] } }, lb2: { dip: { eth1: [10.0.0.2, "fd00::2"] } } }
+vrrp: { one: { vrid: 1, vips: [10.0.0.8, 10.0.0.9], extra_vips: ["fd00::9"], prefer: [lb1, lb2] } }
+realservers: { db1: { rip: [10.0.0.21, "fd00::21"] }, db2: { rip: [10.0.0.22, "fd00::22"] }, db3: { rip: 10.0.0.23 } }
+services:
+  a: { listen: [10.0.0.9:4000, 10.0.0.9:4001], mode: dr, realservers: [db1, db2], checks: [{ http: /, port: 9200 }], one_writer: true }
+  b: { listen: "[fd00::9]:4000", mode: dr, realservers: [db1, db2], checks: [{ http: /, port: 9200 }], one_writer: true }
+#! 7:116: services.b.one_writer: services a and b lead to the same database, but each would choose its own writer, because their realservers or ports differ (expected the same ports in both, and the same `realservers` in the same order)
