@@ -11,6 +11,7 @@ import { runCtl } from './agent/api/ctl-command.ts';
 import { openAnnouncementNetwork } from './agent/kernel/announcement-network.ts';
 import { openClientTraffic } from './agent/kernel/client-traffic.ts';
 import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
+import { openConntrack } from './agent/kernel/conntrack.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { systemHost } from './agent/kernel/host-access.ts';
 import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
@@ -20,6 +21,7 @@ import { createMarkRuleWatcher } from './agent/kernel/nftables-events.ts';
 import { systemDatagrams } from './agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from './agent/kernel/probe-sockets.ts';
 import { loadRawio } from './agent/kernel/rawio.ts';
+import { openSyncNetwork } from './agent/kernel/sync-listener.ts';
 import { systemSysctls } from './agent/kernel/sysctls.ts';
 import { openFirewall } from './agent/kernel/system-firewall.ts';
 import { openServiceManager } from './agent/kernel/systemd-notify.ts';
@@ -78,6 +80,8 @@ async function serve(): Promise<void> {
       closed: systemClosedConnections,
       listConnections: listSystemConnections,
       connectionTable: { listPages: listSystemTablePages, openLoader: openSystemSyncLoader },
+      conntrack: openConntrack(rawio),
+      syncNetwork: openSyncNetwork(rawio),
       clientTraffic: openClientTraffic(rawio),
       hasNeighbours: createNeighbourCheck(rawio),
       announcementNetwork: openAnnouncementNetwork(rawio),

@@ -111,7 +111,7 @@ const ORDER = {
   agent: `wire kernel runtime vrrp/protocol vrrp/files vrrp/process
     config overrides table blocks peer-sync host checks resync ipvs
     decisions
-    notify failover bgp
+    notify failover sessions bgp
     supervisor api main.ts`.split(/\s+/),
 };
 

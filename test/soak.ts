@@ -27,6 +27,7 @@ export const SOAK_ONLY = {
   netns: [
     'dead-gateway',
     'refusal-rules',
+    'sessions',
     'sync-echo',
     'vrrp-invalid-input',
     'vrrp-many-instances',
@@ -102,6 +103,7 @@ export const SHARDS: readonly { readonly steps: readonly string[]; readonly labs
       'reflecting-network',
       'resync',
       'resync-layouts',
+      'sessions',
       'overlaps',
       'quiet-connections ipvs-changes',
       'pinned virtual-mac',

@@ -29,6 +29,7 @@ export const IMAGE_PACKAGES = [
   'nftables',
   'tcpdump',
   'conntrack',
+  'conntrackd',
   'keepalived',
   'bird2',
   'frr',
@@ -178,7 +179,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 
   -keyout /etc/nginx/lab.key -out /etc/nginx/lab.crt 2>/dev/null
 systemctl --quiet enable lab-seed.service lab-ready.service ssh.service nginx.service
 systemctl --quiet disable ipvsadm.service || :
-systemctl --quiet disable keepalived.service bird.service frr.service vsftpd.service haproxy.service unbound.service unbound-resolvconf.service
+systemctl --quiet disable conntrackd.service keepalived.service bird.service frr.service vsftpd.service haproxy.service unbound.service unbound-resolvconf.service
 systemctl --quiet set-default multi-user.target
 systemctl --quiet mask ${MASKED_UNITS.join(' ')}
 mkdir -p /etc/systemd/system-generators

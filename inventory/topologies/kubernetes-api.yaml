@@ -23,7 +23,7 @@ services:
   api:
     listen: 10.77.1.100:6443
     mode: nat
-    source_nat: true                      # lets the control plane nodes be clients of the VIP too
+    source_nat: 10.77.1.100               # lets the control plane nodes be clients of the VIP too
     checks:
       - { https: /readyz, verify: false } # the cluster's CA does not exist before `kubeadm init`
     on_fail: { action: reset }            # ends the watches of a failed server, so that its clients reconnect

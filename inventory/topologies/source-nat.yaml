@@ -1,5 +1,5 @@
 # Source NAT (full NAT): the realservers reply to the director's address, so they keep their own gateway.
-# They do not see the client's address, and open connections do not survive a failover.
+# They do not see the client's address, and a failover resets the open connections.
 cluster: shop
 
 directors:
@@ -19,6 +19,6 @@ services:
   http:
     listen: 10.77.1.101:80
     mode: nat
-    source_nat: true                      # or a VIP on the realservers' network
+    source_nat: true                      # a VIP on the realservers' network would keep the connections
     scheduler: rr
     checks: [{ http: /index.html }]

@@ -1,10 +1,12 @@
 /** What the agents in virtual time (virtual-agent.ts) and in real time (agent-fixture.ts) share. */
+
 import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
 import type { FakeVrrp } from './fake-vrrp.ts';
 import { FakeAnnouncementNetwork } from './kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from './kernel/fakes/fake-connection-table.ts';
+import { FakeConntrack, SILENT_SYNC_NETWORK } from './kernel/fakes/fake-conntrack.ts';
 import { FakeFirewall } from './kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from './kernel/fakes/fake-ipvs.ts';
 import { FakeSysctls } from './kernel/fakes/fake-sysctls.ts';
@@ -43,6 +45,8 @@ export abstract class FakeKernelAgent {
       closed: this.closed,
       listConnections: async () => this.connections,
       connectionTable: this.connectionTable,
+      conntrack: new FakeConntrack(),
+      syncNetwork: SILENT_SYNC_NETWORK,
       clientTraffic: { sample: () => null, retain() {}, hasConnections: () => false },
       hasNeighbours: () => true,
       announcementNetwork: this.announcementNetwork,

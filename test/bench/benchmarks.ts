@@ -70,6 +70,10 @@ export const BENCHMARKS = {
     load: async () => (await import('./scale-out/scale-out.ts')).benchScaleOut,
     smallest: '--changes 1 --peer 0',
   },
+  sessions: {
+    load: async () => (await import('./sessions/sessions.ts')).benchSessions,
+    smallest: '--layouts 1 --own 0',
+  },
   size: {
     load: async () => (await import('./size/size.ts')).benchSize,
     smallest: '--services 10 --rounds 1 --seconds 1 --offline 100',

@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/agent/kernel/clock.ts';
 import { Channel } from '../../src/agent/resync/channel.ts';
 import { copyTable } from '../../src/agent/resync/copy-table.ts';
+import { openingSchema } from '../../src/agent/resync/messages.ts';
 import { serveTable } from '../../src/agent/resync/serve-table.ts';
 import { tlsTransport } from '../../src/agent/resync/tls-transport.ts';
 import { FakeConnectionTable } from '../agent/kernel/fakes/fake-connection-table.ts';
@@ -33,7 +34,17 @@ it('copies the table of that release, with the same requests', async () => {
   const channel = new Channel(systemClock, await tlsTransport.connect(host, host, keys));
   onTestFinished(() => channel.close());
   const { config } = readJsonFixture('director/state/config.json');
-  await copyTable({ ...table, channel, config, endpoint: { id: 1 }, hasStarted: false, now: () => 0, onProgress() {} });
+  const templates = { hear() {}, settle() {} };
+  await copyTable({
+    ...table,
+    templates,
+    channel,
+    config,
+    endpoint: { id: 1 },
+    hasStarted: false,
+    now: () => 0,
+    onProgress() {},
+  });
   expect(received).toEqual(requests);
   // Each service had three connections, and the first had a persistence template too.
   const countEntries = (vip) => table.loaded.filter(({ virtual }) => virtual === vip).length;
@@ -48,7 +59,10 @@ it('serves its table to that release, with the same replies', async () => {
   const counters = [{ service: { id: {} }, destinations: [{ active: size, inactive: 0, persistent: 0 }] }];
   const select = () => ({ entries: 'current', includes: ({ state }) => state !== 'CLOSE' });
   const source = { ...table, select, table: () => counters, readTimeouts: async () => timeouts, now: () => 0 };
-  const onStream = (stream) => serveTable(new Channel(systemClock, stream), source).catch(() => {});
+  const onStream = async (stream) => {
+    const channel = new Channel(systemClock, stream);
+    await serveTable(channel, (await channel.receive(openingSchema)).hasStarted, source).catch(() => {});
+  };
   const listener = tlsTransport.createListener({ keys: () => keys, isPeer: () => true, onStream });
   listener.bind(host);
   onTestFinished(() => listener.bind(undefined));

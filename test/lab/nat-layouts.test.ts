@@ -93,7 +93,9 @@ it('masqueraded connections of a realserver come from the VIP', async () => {
   await runOnAll(lab(), DIRECTORS, 'ip route add default via 10.77.1.23');
   const readSource = async () => (await sh(lab(), 'web1', 'timeout 5 socat -u TCP:198.51.100.9:7000 - || :')).trim();
 
-  expect(await runCommand(lab(), 'apply', 'masquerade', '--yes')).toContain('only new connections work');
+  expect(await runCommand(lab(), 'apply', 'masquerade', '--yes')).toContain(
+    'a failover cuts the masqueraded connections',
+  );
   expect([await readSource(), await request()]).toEqual([VIP, BALANCED]);
 
   await expectHealthyUnderLoad(lab(), 'masquerade', VIP);

@@ -46,8 +46,7 @@ describe('nat', () => {
     const second = await recipe.waitFor(first === 'web1' ? 'web2' : 'web1');
     await recipe.repair(first);
     expect(await recipe.ask()).toBe(second);
-    // The BACKUP still has the client's first realserver: see "Failovers" in docs/limitations.md.
-    await recipe.losePower('lb1', 'web[12]');
+    await recipe.losePower('lb1', second);
   });
 });
 
@@ -144,6 +143,22 @@ mv /root/kube-apiserver.yaml ${MANIFESTS}`;
     await recipe.waitFor('web2,web3');
     await recipe.repair();
     await recipe.losePower('lb1', 'web1,web2,web3');
+  });
+});
+
+describe('gateway', () => {
+  const recipe = setUpRecipe('gateway', FOUR);
+
+  it('routes through the other director', LONG, async () => {
+    await sh(recipe.lab(), 'web2', 'ip route add 10.77.1.21 via 10.77.2.1');
+    const ask = () => recipe.ask(undefined, 'web2');
+    await recipe.apply();
+    expect(await ask()).toBe('web1');
+    expect(await sh(recipe.lab(), 'lb1', 'conntrack -L -s 10.77.2.22 2>/dev/null')).toContain('dst=10.77.1.100');
+    await recipe.fault();
+    await recipe.waitFor('web1', ask);
+    await recipe.repair();
+    await recipe.losePower('lb2', 'web1', ask);
   });
 });
 

@@ -15,6 +15,7 @@ import { FakeAddresses } from '../agent/kernel/fakes/fake-addresses.ts';
 import { FakeAnnouncementNetwork } from '../agent/kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from '../agent/kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from '../agent/kernel/fakes/fake-connection-table.ts';
+import { FakeConntrack } from '../agent/kernel/fakes/fake-conntrack.ts';
 import { FakeFirewall } from '../agent/kernel/fakes/fake-firewall.ts';
 import { FakeMacvlans } from '../agent/kernel/fakes/fake-macvlans.ts';
 import { FakeServiceManager } from '../agent/kernel/fakes/fake-service-manager.ts';
@@ -121,6 +122,7 @@ export class Director {
       sysctls,
       closed: new FakeClosedConnections(),
       connectionTable: new FakeConnectionTable(),
+      conntrack: new FakeConntrack(),
       announcementNetwork: new FakeAnnouncementNetwork(this.clock),
       /** The results that the agent has been given since the boot: by probe, the machines that have had the role, and the addresses that have failed. */
       probes: new Map(),

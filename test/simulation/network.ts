@@ -57,6 +57,20 @@ export class Network {
       datagrams: { open: ({ address }, handlers) => this.#openUdp(director, open, address, handlers) },
       claims: { listen: (segment, _family, receive) => open({ protocol: 'arp', segment, receive }) },
       frames: { getMac: () => director.mac, sendFrame: (segment, frame) => this.#sendArp(director, segment, frame) },
+      syncNetwork: {
+        listen: ({ id }, _wantsTemplates, receive) => ({
+          isStale: () => false,
+          close: open({ protocol: 'sync', segment: 'eth2', id, receive }),
+        }),
+        send: async ([message], { id }) =>
+          this.#transmit(
+            director,
+            'sync',
+            'eth2',
+            (socket) => socket.id === id,
+            ({ receive }) => receive(message),
+          ),
+      },
       resyncTransport: {
         connect: (from, to) => this.#connect(director, process, from, to),
         createListener: ({ onStream }) => createListener(open, onStream),

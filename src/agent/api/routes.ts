@@ -75,6 +75,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/probe': { POST: probePaths },
   '/v1/record': { POST: record },
   '/v1/resync': { POST: requestResync },
+  '/v1/tracked': { POST: sampleTracked },
   '/v1/lame-duck/end': { POST: endLameDuck },
   '/v1/relay/end': { POST: endRelay },
 };
@@ -264,7 +265,13 @@ function retryCommands({ notifications, view }: ApiContext, { body }: ApiRequest
   return { json: { started: notifications.commands.retry(instance) } };
 }
 
-function requestResync({ resync }: ApiContext): ApiResponse {
+async function sampleTracked({ sessions }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  const { keys } = validate(z.object({ keys: z.optional(z.array(z.string())) }), body ?? {}, 'tracked');
+  return { json: await sessions.conntrackd.sample(keys) };
+}
+
+function requestResync({ resync, sessions }: ApiContext): ApiResponse {
+  sessions.conntrackd.refresh();
   resync.request();
   return { json: { resync: resync.states ?? [] } };
 }

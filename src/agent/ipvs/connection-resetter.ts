@@ -8,14 +8,13 @@
  * A target otherwise stays in the table with weight 0. Its counters then show the entries that connection sync brings
  * later, so the reset repeats whenever it has any.
  */
-import type { Config } from '../../model/config/config.ts';
 import { toKernelAddress } from '../../model/ipvs-connection.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { ClosedConnections, EntryFilter } from '../kernel/expire-closed-connections.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
-import { EntryOwners } from '../resync/entry-owners.ts';
+import { getOwners } from '../resync/entry-owners.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { DesiredService } from '../table/desired-table.ts';
@@ -49,7 +48,6 @@ export interface ResetResult {
   readonly errors: readonly string[];
 }
 
-const getOwners = memoize((config: Config) => new EntryOwners(config));
 const listResets = memoize((desired: readonly DesiredService[]) => listPlaced(desired, 'resets'));
 
 export class ConnectionResetter {

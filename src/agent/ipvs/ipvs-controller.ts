@@ -7,6 +7,7 @@ import type { PathReservations } from '../checks/probes/via-vip-probe.ts';
 import { ProbePaths } from '../checks/via-vip-probe-routing.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Firewall } from '../kernel/firewall.ts';
+import type { HostAccess } from '../kernel/host-access.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
 import type { DesiredService } from '../table/desired-table.ts';
 import { DesiredTableCache } from '../table/desired-table-cache.ts';
@@ -32,6 +33,7 @@ import {
 export interface IpvsControllerOptions extends Omit<TableReconcilerOptions, 'withdrawn' | 'isInternal'> {
   readonly checks: HealthChecks;
   readonly firewall: Firewall;
+  readonly host: HostAccess;
   readonly overrides: OverrideStore;
   /** File that stores the firewall marks and source ports assigned to `via: vip` probes. */
   readonly leasesPath: string;

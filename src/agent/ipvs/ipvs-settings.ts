@@ -5,19 +5,21 @@
  */
 
 import type { Config } from '../../model/config/config.ts';
-import { KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
+import { findSyncLink, hasSyncTunnel, KERNEL_DEFAULT_TIMEOUTS } from '../../model/config/connection-sync.ts';
 import { listUntrackedListeners } from '../../model/config/connection-tracking.ts';
 import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
-import type { Firewall, ListenerMatch, SyncChannel } from '../kernel/firewall.ts';
+import type { Firewall, InputRule, ListenerMatch, SyncChannel } from '../kernel/firewall.ts';
+import type { HostAccess } from '../kernel/host-access.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { ListedRules } from '../kernel/listed-rules.ts';
 import { type FwmarkRule, listFwmarkRules } from '../table/fwmark-rules.ts';
 import { listSourceNatRules } from '../table/source-nat-rules.ts';
-import { buildSyncDaemons, canKeepDaemon } from '../table/sync-daemons.ts';
+import { buildSyncDaemons, canKeepDaemon, listPeerRules } from '../table/sync-daemons.ts';
 import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { chooseMessageSize, isBusy, type SyncLoad } from './sync-message-size.ts';
+import { SyncTunnel } from './sync-tunnel.ts';
 
 type SyncState = NonNullable<AgentState['sync']>;
 type Timeouts = { readonly [Key in keyof IpvsTimeouts]: number | null };
@@ -33,6 +35,8 @@ export class IpvsSettings {
   #notrackError: string | null = null;
   readonly #syncEchoes: ListedRules<SyncChannel>;
   #echoError: string | null = null;
+  readonly #peers: ListedRules<InputRule>;
+  readonly #tunnel: SyncTunnel;
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
   #sync: SyncState | null = null;
@@ -46,13 +50,15 @@ export class IpvsSettings {
   #relayMarkError: string | null = null;
   #markRepairs = 0;
 
-  constructor(ipvs: Ipvs, firewall: Firewall, getSyncLoad: () => SyncLoad = () => NO_LOAD) {
+  constructor(ipvs: Ipvs, firewall: Firewall, host: HostAccess, getSyncLoad: () => SyncLoad = () => NO_LOAD) {
     this.#getSyncLoad = getSyncLoad;
     this.#ipvs = ipvs;
     this.#firewall = firewall;
     this.#sourceNat = new ListedRules(firewall.sourceNat);
     this.#untracked = new ListedRules(firewall.untracked);
     this.#syncEchoes = new ListedRules(firewall.syncEchoes);
+    this.#peers = new ListedRules(firewall.peers);
+    this.#tunnel = new SyncTunnel(host);
   }
 
   /**
@@ -74,7 +80,7 @@ export class IpvsSettings {
 
   /** How many reconciliations in a row have found the rules for connection sync or for connection tracking changed. */
   get otherRepairs(): number {
-    return Math.max(this.#syncEchoes.repairs, this.#untracked.repairs);
+    return Math.max(this.#syncEchoes.repairs, this.#peers.repairs, this.#untracked.repairs);
   }
 
   /**
@@ -120,6 +126,7 @@ export class IpvsSettings {
     const results = await Promise.allSettled([
       this.#reconcileAllMarks(listFwmarkRules(config), relayMarks),
       this.#sourceNat.reconcile(listSourceNatRules(config, self)),
+      this.#peers.reconcile(listPeerRules(config, self)),
       this.#reconcileOptionalRules(config, self),
       hasServices ? this.#reconcileTimeouts(config) : undefined,
       hasServices || this.#sync !== null ? this.#reconcileDaemons(config, self) : undefined,
@@ -128,7 +135,8 @@ export class IpvsSettings {
   }
 
   async #reconcileOptionalRules(config: Config, self: string): Promise<void> {
-    const receivers = buildSyncDaemons(config, self).filter(({ role }) => role === 'backup');
+    // The tunnel returns no message, and its peers have the same address as this director.
+    const receivers = buildSyncDaemons(config, self).filter(({ role }) => role === 'backup' && !hasSyncTunnel(config));
     const channels = receivers.map(({ interface: device, group, port }) => ({ device, group, port }));
     const findError = (work: Promise<unknown>): Promise<string | null> =>
       work.then(
@@ -186,6 +194,11 @@ export class IpvsSettings {
     const desired = buildSyncDaemons(config, self);
     const running = new Set<SyncDaemon['role']>();
     try {
+      const link = hasSyncTunnel(config) ? findSyncLink(config, self) : undefined;
+      if (!(await this.#tunnel.isCurrent(link))) {
+        await this.#startDaemons(config, [], running);
+        await this.#tunnel.replace(link);
+      }
       await this.#startDaemons(config, desired, running);
     } finally {
       const [firstDaemon] = desired;

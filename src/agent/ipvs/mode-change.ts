@@ -15,6 +15,7 @@ import type { Ipvs } from '../kernel/ipvs.ts';
 import { pause } from '../runtime/pause.ts';
 import { TableLookup } from '../table/table-lookup.ts';
 import {
+  type DestinationId,
   destinationKey,
   type IpvsChange,
   type IpvsDestination,
@@ -49,6 +50,29 @@ export function findModeChanges(changes: readonly IpvsChange[], kernel: readonly
       change.op === 'set-destination' &&
       table.findDestination(change.id, change.destination)?.forward !== change.destination.forward,
   );
+}
+
+/**
+ * Returns changes that expire the flows of the services that turn on one-packet scheduling. A running flow keeps its
+ * entry, and would never be spread. A service with open TCP connections is left out.
+ */
+export function findOnePacketChanges(changes: readonly IpvsChange[], kernel: readonly ServiceEntry[]): ModeChange[] {
+  const turnedOn = new Set(
+    changes.flatMap((own) => (own.op === 'set-service' && own.service.onePacket ? serviceKey(own.service.id) : [])),
+  );
+  if (turnedOn.size === 0) return [];
+  const toKey = (id: ServiceId, destination: DestinationId): string =>
+    `${serviceKey(id)} ${destinationKey(destination)}`;
+  const planned = new Map(
+    changes.flatMap((own) => ('destination' in own ? [[toKey(own.id, own.destination), own]] : [])),
+  );
+  return kernel.flatMap(({ service: { id, onePacket }, destinations }) => {
+    if (onePacket || !turnedOn.has(serviceKey(id)) || destinations.some(({ active }) => active > 0)) return [];
+    return destinations.flatMap(({ destination }): ModeChange[] => {
+      const change = planned.get(toKey(id, destination)) ?? { op: 'set-destination', id, destination };
+      return change.op === 'set-destination' ? [change as ModeChange] : [];
+    });
+  });
 }
 
 /**

@@ -8,6 +8,7 @@ import { createSemaphore } from '../../model/semaphore.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Firewall } from '../kernel/firewall.ts';
+import type { HostAccess } from '../kernel/host-access.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
 import type { FwmarkRule } from '../table/fwmark-rules.ts';
@@ -47,6 +48,7 @@ export interface SettingsReconcilerOptions {
   readonly journal: Journal;
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
+  readonly host: HostAccess;
   readonly getSyncLoad?: () => SyncLoad;
   /**
    * Retry delay after a failed reconciliation. A retry can succeed because a missing kernel module or interface may
@@ -72,7 +74,7 @@ export class SettingsReconciler {
 
   constructor(options: SettingsReconcilerOptions) {
     this.#options = options;
-    this.#settings = new IpvsSettings(options.ipvs, options.firewall, options.getSyncLoad);
+    this.#settings = new IpvsSettings(options.ipvs, options.firewall, options.host, options.getSyncLoad);
   }
 
   /** Errors of the last reconciliation, one message each. */

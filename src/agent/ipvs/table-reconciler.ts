@@ -15,7 +15,7 @@ import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '
 import type { ConnectionResetter } from './connection-resetter.ts';
 import type { HashTableKeeper } from './hash-table-keeper.ts';
 import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';
-import { applyModeChanges, findModeChanges, type ModeChange } from './mode-change.ts';
+import { applyModeChanges, findModeChanges, findOnePacketChanges, type ModeChange } from './mode-change.ts';
 import { MAX_LOGGED_CHANGES, TableChangeLog } from './table-change-log.ts';
 
 export interface TableView {
@@ -48,6 +48,8 @@ export interface TableReconcilerOptions extends Runtime {
    * on it.
    */
   readonly setRescheduling: (isOn: boolean) => void;
+  /** Whether sessions/one-packet-flows.ts ends running flows. It needs the sync daemon, but disturbs no other service. */
+  readonly canEndFlows?: () => boolean;
   readonly hashTables?: Pick<HashTableKeeper, 'recordChanges' | 'repair'> | undefined;
   readonly resetter?: ConnectionResetter | undefined;
 }
@@ -212,7 +214,8 @@ export class TableReconciler {
     this.#updateRescheduling(entries, desired);
     // If another program has changed a forwarding method, restoring it does not expire the connections, because nearly
     // all of them started with the right method.
-    const modeChanges = findModeChanges(own, entries);
+    const flowChanges = this.#options.canEndFlows?.() ? [] : findOnePacketChanges(own, entries);
+    const modeChanges = [...new Set([...findModeChanges(own, entries), ...flowChanges])];
     this.#options.hashTables?.recordChanges(desired, entries, changes);
     const errors = await this.#apply(changes, modeChanges, leavesStaleUdpFlows(changes, desired, entries));
     if (errors.length === 0) this.#setOwnership(owned);

@@ -15,10 +15,10 @@ import {
   toKernelAddress,
 } from '../../model/ipvs-connection.ts';
 import type { BlockRules } from '../wire/block.ts';
-import { encodeExpiryMessages, type SyncedConnection } from '../wire/ipvs-sync.ts';
+import { encodeExpiryMessages, encodeSyncMessages, type SyncedConnection, toStandIn } from '../wire/ipvs-sync.ts';
 import { createClientFilter, isDropped } from './blocked-connections.ts';
 import { CONNECTION_TABLE, readConnectionTable } from './connection-table.ts';
-import { type SyncEndpoint, sendToLocalDaemon } from './local-sync-daemon.ts';
+import { type SyncEndpoint, sendToLocalDaemon, sendToPeers } from './local-sync-daemon.ts';
 import { provokeResets } from './provoke-resets.ts';
 
 export interface ClosedConnections {
@@ -43,6 +43,11 @@ export interface ClosedConnections {
    * @throws Error
    */
   prepareReset(select: EntryFilter): Promise<() => void>;
+  /**
+   * Deletes these entries at once on all directors, even if they have traffic, and resets the clients of open ones.
+   * @throws Error
+   */
+  end(entries: readonly ConnectionLine[], endpoint: SyncEndpoint): Promise<void>;
 }
 
 export type EntryFilter = (entry: ConnectionLine) => boolean;
@@ -52,6 +57,8 @@ export type EntryFilter = (entry: ConnectionLine) => boolean;
  * time allows for late kernel timers.
  */
 const EXPIRY_WAIT_MS = 1_100;
+/** The sync daemon is a kernel thread, and deletes an entry at the next timer tick. */
+const DELETION_WAIT_MS = 100;
 
 /**
  * The time limit for reading the connection table, because the caller cannot wait long. Of a very large table, only the
@@ -90,6 +97,16 @@ export const systemClosedConnections: ClosedConnections = {
     const parse = createParser((entry) => entry.protocol === 'tcp' && entry.state === 'ESTABLISHED' && select(entry));
     const { found } = await readConnectionTable(CONNECTION_TABLE, parse, RESET_LIMITS);
     return () => void provokeResets(found);
+  },
+  async end(entries, endpoint) {
+    if (entries.length === 0) return;
+    const standIns = entries.map((entry) => toStandIn(entry, 'ignore'));
+    const messages = encodeSyncMessages(endpoint.id, standIns);
+    await Promise.all([sendToLocalDaemon(messages, endpoint), sendToPeers(messages, endpoint)]);
+    await pause(DELETION_WAIT_MS);
+    void provokeResets(
+      entries.filter(({ protocol, state }) => protocol === 'tcp' && state === 'ESTABLISHED').map(toConnectionEntry),
+    );
   },
 };
 

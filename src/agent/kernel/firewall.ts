@@ -4,7 +4,7 @@
  * realserver. The interface also covers the rules for source NAT, blocked clients, connection sync, connection tracking
  * and refusals. The agent has its own nftables tables or iptables-legacy chains and replaces each atomically.
  */
-import type { Address } from '../../model/address.ts';
+import type { Address, Family, Ports } from '../../model/address.ts';
 import type { BlockRules } from '../wire/block.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import type { KernelError } from './kernel-error.ts';
@@ -45,6 +45,20 @@ export type GuardRule =
   | ({ readonly kind: 'reply' } & Pick<MarkRule, 'address' | 'protocol' | 'port'>)
   | { readonly kind: 'delay'; readonly address: Address; readonly seconds: number };
 
+/** A rule for packets to the director itself. All conditions that are set must match. Ports need `protocol`. */
+export interface InputRule {
+  readonly family: Family;
+  readonly device?: string;
+  readonly source?: Address;
+  readonly destination?: Address;
+  readonly protocol?: 'tcp' | 'udp';
+  readonly sourcePorts?: Ports;
+  readonly port?: number;
+  /** If set, the rule matches only packets that have no conntrack entry and are not a SYN. */
+  readonly isUnknown?: true;
+  readonly verdict: 'return' | 'drop';
+}
+
 export interface Firewall {
   /** Replaces the agent's rules with these, in this order. An empty list removes the agent's table or chain. */
   apply(rules: readonly MarkRule[]): Promise<KernelError | undefined>;
@@ -63,6 +77,10 @@ export interface Firewall {
   readonly blocks: RuleGroup<BlockRules>;
   /** The rules that drop this director's own connection sync messages. */
   readonly syncEchoes: RuleGroup<SyncChannel>;
+  /** The rules that admit only the other directors to the sync tunnel and to conntrackd. */
+  readonly peers: RuleGroup<InputRule>;
+  /** The rules that hold back the replies of source NAT connections until a new MASTER has restored them. */
+  readonly heldReplies: RuleGroup<InputRule>;
   /** The rules that keep requests out of connection tracking. */
   readonly untracked: RuleGroup<ListenerMatch>;
   /** The rules that keep a MASTER that is cut off from breaking connections. */

@@ -3,10 +3,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Address } from '../../model/address.ts';
 import { listAddresses } from './local-addresses.ts';
-import { type ProgramResult, runProgram } from './run-program.ts';
+import { type ProgramResult, runProgram, startDaemon } from './run-program.ts';
 
 export interface HostAccess {
   runShell(script: string): Promise<ProgramResult>;
+  readonly startDaemon: typeof startDaemon;
   /** The kernel reports no changes to the rules of iptables-legacy. */
   usesLegacyTables(): boolean;
   /** Only the interfaces that are up and have a carrier count. */
@@ -16,6 +17,7 @@ export interface HostAccess {
 
 export const systemHost: HostAccess = {
   runShell: (script) => runProgram('sh', ['-s'], script),
+  startDaemon,
   usesLegacyTables: () =>
     ['ip', 'ip6']
       .map((family) => `/proc/net/${family}_tables_names`)

@@ -28,6 +28,7 @@ export const SO_MARK = 36;
 /** IP protocol numbers and socket options, from uapi/linux/in.h and in6.h. */
 export const IPPROTO_IP = 0;
 export const IPPROTO_ICMP = 1;
+export const IPPROTO_UDP = 17;
 export const IPPROTO_IPV6 = 41;
 export const IPPROTO_ICMPV6 = 58;
 export const IPPROTO_VRRP = 112;

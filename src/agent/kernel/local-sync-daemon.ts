@@ -1,6 +1,7 @@
 /**
  * Sends sync messages to this host's own IPVS sync daemon, which is the only way to add or change a connection entry.
- * The multicast TTL is 0, so the messages never leave this host. They do pass its firewall.
+ * The multicast TTL is 0, so the messages never leave this host. They do pass its firewall. With the TTL of connection
+ * sync, the same code reaches the daemons of the other directors.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -16,6 +17,8 @@ export interface SyncEndpoint {
   readonly id: number;
   readonly group: Address;
   readonly port: number;
+  /** The TTL of messages to the other directors. */
+  readonly ttl: number;
 }
 
 /** Loads many entries, and notices if some do not arrive. Its methods throw an Error that tells the cause and the fix. */
@@ -47,7 +50,12 @@ const QUEUE_POLL_MS = 10;
 const LISTENER_BUFFER_BYTES = 4_194_304;
 
 /** @throws Error */
-export async function sendToLocalDaemon(messages: readonly Uint8Array[], endpoint: SyncEndpoint): Promise<void> {
+export function sendToLocalDaemon(messages: readonly Uint8Array[], endpoint: SyncEndpoint): Promise<void> {
+  return sendToPeers(messages, { ...endpoint, ttl: 0 });
+}
+
+/** @throws Error */
+export async function sendToPeers(messages: readonly Uint8Array[], endpoint: SyncEndpoint): Promise<void> {
   const sender = await openSender(endpoint);
   try {
     for (let sent = 0; sent < messages.length; sent += BURST_SIZE) {
@@ -70,7 +78,7 @@ export const openSystemSyncLoader: OpenSyncLoader = async (endpoint, onMessage) 
     { address, port },
     { reuseAddr: true, recvBufferSize: LISTENER_BUFFER_BYTES },
   );
-  const sender = await openSender(endpoint).catch((error: unknown) => {
+  const sender = await openSender({ ...endpoint, ttl: 0 }).catch((error: unknown) => {
     listener.close();
     throw error;
   });
@@ -135,14 +143,14 @@ function listSockets({ group, port }: SyncEndpoint): Map<string, SocketState> {
   return sockets;
 }
 
-async function openSender({ device, address, group }: SyncEndpoint): Promise<Socket> {
+async function openSender({ device, address, group, ttl }: SyncEndpoint): Promise<Socket> {
   const isIpv4 = getFamily(group) === 4;
   const source = isIpv4 ? (address ?? findIpv4Address(device)) : undefined;
   const socket = await bindSocket(group, { ...(source && { address: source }), port: 0 });
   try {
     socket.setMulticastInterface(source ?? `::%${device}`);
-    socket.setMulticastTTL(0);
-    socket.setMulticastLoopback(true);
+    socket.setMulticastTTL(ttl);
+    socket.setMulticastLoopback(ttl === 0);
     return socket;
   } catch (error) {
     socket.close();

@@ -138,6 +138,21 @@ export class NetlinkSocket {
   }
 
   /**
+   * Yields a large dump one datagram at a time. The payloads are valid until the next one is read.
+   * @throws KernelError
+   */
+  *dumpInPages(request: NetlinkRequest, context: RequestContext): Generator<NetlinkMessage[], void> {
+    const sequence = this.#send([{ ...request, flags: request.flags | NLM_F_REQUEST | NLM_F_DUMP }], context);
+    for (let end: DumpProgress | null = null; !end?.last;) {
+      const datagram = this.#receive(context);
+      end = scanDumpDatagram(datagram, sequence);
+      if (end === null) continue;
+      throwIfFailed(end.acknowledgement, context);
+      yield decodeDump({ datagrams: [datagram] });
+    }
+  }
+
+  /**
    * Sends many requests in one system call. Only the last request asks for an acknowledgement, but the kernel still
    * reports each failed request and continues with the next.
    * @returns one acknowledgement per request, with errno 0 on success

@@ -17,6 +17,8 @@ export interface Rawio {
   connect(fd: number, address: Uint8Array): number;
   getsockname(fd: number, into: Uint8Array): number;
   setsockopt(fd: number, level: number, name: number, value: Uint8Array): number;
+  /** Attaches a classic BPF program to a socket (socket(7), SO_ATTACH_FILTER). */
+  attachFilter(fd: number, program: Uint8Array): number;
   getsockopt(fd: number, level: number, name: number, into: Uint8Array): number;
   sendmsg(fd: number, data: Uint8Array, address: Uint8Array | null, control: Uint8Array | null, flags: number): number;
   /**

@@ -45,3 +45,33 @@ export function runProgram(file: string, args: readonly string[], input = ''): P
     child.stdin.end(input);
   });
 }
+
+export interface Daemon {
+  /** Ends the program, and waits for that. */
+  stop(): Promise<void>;
+}
+
+/** @param onExit - gets the last line of the program's output, unless the program was stopped */
+export function startDaemon(file: string, args: readonly string[], onExit: (cause: string) => void): Daemon {
+  const child = spawn(file, args, { env: { PATH, LC_ALL: 'C' }, stdio: ['ignore', 'pipe', 'pipe'] });
+  const { promise: ended, resolve } = Promise.withResolvers<void>();
+  let [lastLine, isStopped] = ['', false];
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      lastLine = text.trim().split('\n').at(-1) ?? '';
+    });
+  child.on('error', ({ message }) => {
+    lastLine = message;
+  });
+  child.on('close', (_status, signal) => {
+    if (!isStopped) onExit(signal === null ? lastLine : `it was ended by ${signal}`);
+    resolve();
+  });
+  return {
+    stop() {
+      isStopped = true;
+      child.kill('SIGKILL');
+      return ended;
+    },
+  };
+}

@@ -14,8 +14,15 @@ import {
   listIptablesBlockRules,
   NFT_BLOCK_TABLE,
 } from './block-scripts.ts';
-import { areSameRules, type Firewall, type MarkRule } from './firewall.ts';
+import { areSameRules, type Firewall, type InputRule, type MarkRule } from './firewall.ts';
 import { listWithNft, saveLegacyTable } from './firewall-listings.ts';
+import {
+  buildIptablesInputScript,
+  buildNftInputScript,
+  HOLD_FILTER,
+  type InputFilter,
+  PEER_FILTER,
+} from './input-rule-scripts.ts';
 import {
   buildIptablesScript,
   filterByFamily,
@@ -45,6 +52,8 @@ import {
 const MARK_OPERATION = 'manage fwmark rules with';
 const NAT_OPERATION = 'manage source NAT rules with';
 const ECHO_OPERATION = 'manage the rule for connection sync with';
+const PEER_OPERATION = 'limit connection sync to the other directors with';
+const HOLD_OPERATION = 'manage the rules that protect source NAT connections with';
 const BLOCK_OPERATION = 'manage the rules for blocked clients with';
 const NOTRACK_OPERATION = 'exempt DR and TUN services from connection tracking with';
 const GUARD_OPERATION = 'manage the rules for a cut-off MASTER with';
@@ -71,6 +80,8 @@ export function openFirewall(): Firewall {
     sourceNat: deferGroup(async () => (await backend()).sourceNat),
     blocks: deferGroup(async () => (await backend()).blocks),
     syncEchoes: deferGroup(async () => (await backend()).syncEchoes),
+    peers: deferGroup(async () => (await backend()).peers),
+    heldReplies: deferGroup(async () => (await backend()).heldReplies),
     untracked: deferGroup(async () => (await backend()).untracked),
     guard: deferGroup(async () => (await backend()).guard),
   };
@@ -122,6 +133,8 @@ const nftables: Backend = {
     count: async (rules) => countNftBlockRules(rules),
   },
   syncEchoes: createNftGroup(NFT_ECHO_TABLE, ECHO_OPERATION, buildNftEchoScript),
+  peers: createNftGroup(PEER_FILTER.table, PEER_OPERATION, (rules) => buildNftInputScript(PEER_FILTER, rules)),
+  heldReplies: createNftGroup(HOLD_FILTER.table, HOLD_OPERATION, (rules) => buildNftInputScript(HOLD_FILTER, rules)),
   untracked: createNftGroup(NFT_NOTRACK_TABLE, NOTRACK_OPERATION, buildNftNotrackScript),
   guard: {
     apply: async (rules) =>
@@ -203,6 +216,8 @@ function openIptables(): Backend {
     syncEchoes: createIptablesGroup(IPTABLES_ECHO_CHAIN, ECHO_OPERATION, buildIptablesEchoScript, ({ group }) =>
       getFamily(group),
     ),
+    peers: createIptablesInputGroup(PEER_FILTER, PEER_OPERATION),
+    heldReplies: createIptablesInputGroup(HOLD_FILTER, HOLD_OPERATION),
     untracked: createIptablesGroup(
       IPTABLES_NOTRACK_CHAIN,
       NOTRACK_OPERATION,
@@ -237,6 +252,11 @@ const iptablesGuard: Backend['guard'] = {
     listTables('mangle', GUARD_OPERATION, (saved) => GUARD_PARTS.flatMap(({ chain }) => listWithJump(chain, saved))),
   count: async (rules) => countGuardLines(rules),
 };
+
+function createIptablesInputGroup(filter: InputFilter, operation: string): RuleGroup<InputRule> {
+  const build = (rules: readonly InputRule[], saved: string) => buildIptablesInputScript(filter, rules, saved);
+  return createIptablesGroup(filter.chain, operation, build, ({ family }) => family);
+}
 
 function createIptablesGroup<Rule>(
   chain: IptablesChain,

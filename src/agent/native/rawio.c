@@ -5,6 +5,7 @@
  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <linux/filter.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
@@ -94,6 +95,13 @@ END
 CALL(rawio_setsockopt)
   bytes value = MEM(3);
   return syscall_result(env, setsockopt(INT(0), INT(1), INT(2), value.data, value.length));
+END
+
+/* attachFilter(fd, program): the program is an array of struct sock_filter */
+CALL(rawio_attach_filter)
+  bytes code = MEM(1);
+  struct sock_fprog program = {code.length / sizeof(struct sock_filter), code.data};
+  return syscall_result(env, setsockopt(INT(0), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program));
 END
 
 /* getsockopt(fd, level, name, into): returns the value length */
@@ -343,7 +351,7 @@ NAPI_MODULE_INIT() {
       {"ifIndex", rawio_if_index},      {"poll", rawio_poll},       {"pollUpdate", rawio_poll_update},
       {"pollStop", rawio_poll_stop},   {"pollRef", rawio_poll_ref},  {"epoll", rawio_epoll},
       {"epollAdd", rawio_epoll_add},   {"epollWait", rawio_epoll_wait}, {"ifMac", rawio_if_mac},
-      {"trimHeap", rawio_trim_heap},   {"setScheduler", rawio_set_scheduler},
+      {"trimHeap", rawio_trim_heap},   {"setScheduler", rawio_set_scheduler}, {"attachFilter", rawio_attach_filter},
   };
   for (size_t index = 0; index < sizeof calls / sizeof *calls; index++) {
     napi_value function;

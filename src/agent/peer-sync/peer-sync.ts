@@ -36,6 +36,7 @@ export type DirectorStatus = Pick<
   | 'announcedVips'
   | 'isBusy'
   | 'offersResync'
+  | 'testsSync'
 >;
 
 export interface PeerSyncOptions extends Omit<SignedTransportOptions, 'onMessage'>, ListSyncOptions {

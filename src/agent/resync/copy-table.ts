@@ -4,7 +4,13 @@ import { type ConnectionLine, getConnectionKey, parseConnectionLine } from '../.
 import type { ResyncProgress } from '../../model/status/resync.ts';
 import type { ListTablePages } from '../kernel/connection-table.ts';
 import type { OpenSyncLoader, SyncEndpoint, SyncLoader } from '../kernel/local-sync-daemon.ts';
-import { decodeSyncMessage, encodeEmptyMessage, encodeSyncMessages, type SyncEntry } from '../wire/ipvs-sync.ts';
+import {
+  decodeSyncMessage,
+  encodeEmptyMessage,
+  encodeSyncMessages,
+  SYNC_FLAGS,
+  type SyncEntry,
+} from '../wire/ipvs-sync.ts';
 import type { Channel } from './channel.ts';
 import { EntryResolver, type ResolvedEntry } from './entry-resolver.ts';
 import { KeySet } from './key-set.ts';
@@ -26,6 +32,8 @@ export interface CopyOptions extends ConnectionTableAccess {
   readonly hasStarted: boolean;
   readonly signal: AbortSignal;
   readonly now: () => number;
+  /** Gets the persistence templates of a MASTER. Loading one does not change the realserver of an existing one. */
+  readonly templates: { hear(templates: readonly SyncEntry[]): void; settle(): Promise<void> };
   /** First called when both the peer and the sync daemon have been reached. */
   readonly onProgress: (progress: ResyncProgress) => void;
 }
@@ -53,6 +61,7 @@ export async function copyTable(options: CopyOptions): Promise<void> {
     const resolver = new EntryResolver(options.config, timeouts);
     await new TableCopy(options, { loader, known, own, closes, resolver }).run(size);
     await loader.confirm();
+    await options.templates.settle();
   } finally {
     loader.close();
   }
@@ -84,14 +93,16 @@ class TableCopy {
   }
 
   async run(expectedSize: number): Promise<void> {
-    const { channel, onProgress } = this.#options;
+    const { channel, endpoint, templates, onProgress } = this.#options;
+    const { loader, own, closes } = this.#parts;
     for (let [passes, size] = [0, expectedSize]; ;) {
       channel.send({ type: 'next' });
       const batch = await channel.receive(batchSchema);
       const found = parseLines(batch).flatMap((line) => this.#selectNew(line) ?? []);
-      const entries = ((await this.#parts.own?.withoutNewConnections(found)) ?? found).map(({ entry }) => entry);
-      await this.#load(entries);
-      await this.#load(this.#parts.closes.finishBatch(entries));
+      const entries = ((await own?.withoutNewConnections(found)) ?? found).map(({ entry }) => entry);
+      await loadEntries(loader, endpoint, entries);
+      await loadEntries(loader, endpoint, closes.finishBatch(entries));
+      if (own === undefined) templates.hear(entries.filter(({ flags }) => flags & SYNC_FLAGS.template));
       this.#copied += entries.length;
       const { listed, end } = batch;
       if (end !== undefined) [passes, size] = [passes + 1, listed];
@@ -113,12 +124,17 @@ class TableCopy {
     if (!isRecent) this.#hasFoundMissed = true;
     return resolved;
   }
+}
 
-  async #load(entries: readonly SyncEntry[]): Promise<void> {
-    const messages = encodeSyncMessages(this.#options.endpoint.id, entries);
-    for (let sent = 0; sent < messages.length; sent += MESSAGES_AT_ONCE)
-      await this.#parts.loader.load(messages.slice(sent, sent + MESSAGES_AT_ONCE));
-  }
+/** @throws Error */
+export async function loadEntries(
+  loader: SyncLoader,
+  { id }: SyncEndpoint,
+  entries: readonly SyncEntry[],
+): Promise<void> {
+  const messages = encodeSyncMessages(id, entries);
+  for (let sent = 0; sent < messages.length; sent += MESSAGES_AT_ONCE)
+    await loader.load(messages.slice(sent, sent + MESSAGES_AT_ONCE));
 }
 
 /** @throws Error before any line is used, if one is malformed */

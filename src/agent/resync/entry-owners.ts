@@ -4,8 +4,11 @@ import type { Config } from '../../model/config/config.ts';
 import type { Listener } from '../../model/config/listen-address-schema.ts';
 import { acceptsPort, hasSeveralPorts } from '../../model/config/listeners.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import { type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { type ConnectionId, type ConnectionLine, toKernelAddress } from '../../model/ipvs-connection.ts';
+import { memoize } from '../../model/memoize.ts';
 import { getTemplateMark } from './offered-entries.ts';
+
+export type Forwarded = ConnectionId & Pick<ConnectionLine, 'destination' | 'destinationPort'>;
 
 interface ServiceListener {
   readonly service: ServiceConfig;
@@ -34,7 +37,7 @@ export class EntryOwners {
     );
   }
 
-  findService(line: ConnectionLine): ServiceConfig | undefined {
+  findService(line: Forwarded): ServiceConfig | undefined {
     const { protocol, virtual, virtualPort, destination, destinationPort } = line;
     if (protocol === 'ip') return this.#byMark.get(getTemplateMark(line));
     const exact = this.#byPort.get(`${protocol} ${virtual} ${virtualPort}`);
@@ -49,3 +52,5 @@ export class EntryOwners {
     return found?.service;
   }
 }
+
+export const getOwners = memoize((config: Config) => new EntryOwners(config));

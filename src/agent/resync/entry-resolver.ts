@@ -9,7 +9,7 @@ import { PROBE_PORTS } from '../../model/config/via-vip-probes.ts';
 import type { Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { type ConnectionLine, isTemplate, toKernelAddress } from '../../model/ipvs-connection.ts';
 import { OPEN_STATES, SYNC_FLAGS, type SyncEntry } from '../wire/ipvs-sync.ts';
-import { EntryOwners } from './entry-owners.ts';
+import { type EntryOwners, type Forwarded, getOwners } from './entry-owners.ts';
 import type { Offer } from './messages.ts';
 
 /** An older kernel shows a timer that is overdue as a huge number. */
@@ -35,7 +35,7 @@ export class EntryResolver {
     const { directors } = config;
     this.#timeouts = timeouts;
     this.#directors = new Set(directors.flatMap(({ dips }) => dips.map(({ address }) => toKernelAddress(address))));
-    this.#owners = new EntryOwners(config);
+    this.#owners = getOwners(config);
   }
 
   /** @returns `ignored` for an entry that no client needs, and `unknown` for one of no configured service */
@@ -82,7 +82,7 @@ function toTemplate(line: ConnectionLine, service: ServiceConfig): ResolvedEntry
   return { entry, idleSeconds: timeoutSeconds - line.expiresInSeconds };
 }
 
-function toSyncEntry(
+export function toSyncEntry(
   line: ConnectionLine,
   service: ServiceConfig,
   { flags, state, timeoutSeconds }: Pick<SyncEntry, 'flags' | 'state' | 'timeoutSeconds'>,
@@ -105,7 +105,7 @@ function toSyncEntry(
   };
 }
 
-function findSorryMode({ destination }: ConnectionLine, { sorry }: ServiceConfig): Mode | undefined {
+export function findSorryMode({ destination }: Forwarded, { sorry }: ServiceConfig): Mode | undefined {
   if (sorry?.kind === 'host') return toKernelAddress(sorry.address) === destination ? sorry.mode : undefined;
   return sorry !== null && /^(7F000001|(0000:){7}0001)$/.test(destination) ? 'dr' : undefined;
 }

@@ -7,6 +7,8 @@
  *   peer          ◀── offer         ◀── batch  …      ◀── batch with end      ◀── batch of the next pass
  * ```
  *
+ * A channel that starts with `ask-mappings` carries source NAT mappings instead, in batches of the type `mappings`.
+ *
  * A peer that cannot list its table sends `failure` in place of its reply. Releases before 0.19.0 call that invalid.
  */
 import * as z from 'zod/mini';
@@ -21,6 +23,29 @@ export const openSchema = z.object({
   type: z.literal('open'),
   /** Set if the receiver has just started, so that even a BACKUP may know more than it does. */
   hasStarted: z.boolean(),
+});
+
+export const openingSchema = z.union([openSchema, z.object({ type: z.literal('ask-mappings') })]);
+
+const address = z.string().check(z.regex(/^([0-9A-F]{8}|([0-9a-f]{4}:){7}[0-9a-f]{4})$/));
+const port = integer(0, 65_535);
+
+export const mappingsSchema = z.object({
+  type: z.literal('mappings'),
+  mappings: z.array(
+    z.object({
+      protocol: z.literal(['tcp', 'udp']),
+      client: address,
+      virtual: address,
+      destination: address,
+      source: address,
+      clientPort: port,
+      virtualPort: port,
+      destinationPort: port,
+      sourcePort: port,
+    }),
+  ),
+  isLast: z.boolean(),
 });
 
 export const offerSchema = z.object({

@@ -82,6 +82,6 @@ function isOpen(entry: ConnectionLine): boolean {
 }
 
 /** The persistence template of a firewall mark service has the mark in the first 4 bytes of its virtual address. */
-export function getTemplateMark({ virtual }: ConnectionLine): number {
+export function getTemplateMark({ virtual }: Pick<ConnectionLine, 'virtual'>): number {
   return Number.parseInt(virtual.replace(':', '').slice(0, 8), 16);
 }

@@ -18,13 +18,15 @@ import type { Journal } from '../runtime/journal.ts';
 import { findSyncEndpoint } from '../table/sync-daemons.ts';
 import type { TableStatus } from '../table/table-inputs.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
+import type { Mapping } from '../wire/ctnetlink.ts';
 import type { IpvsTimeouts } from '../wire/ipvs.ts';
 import { Channel } from './channel.ts';
-import { type ConnectionTableAccess, copyTable } from './copy-table.ts';
-import { nextSchema } from './messages.ts';
+import { type ConnectionTableAccess, type CopyOptions, copyTable } from './copy-table.ts';
+import { fetchMappings, serveMappings } from './exchange-mappings.ts';
+import { nextSchema, openingSchema } from './messages.ts';
 import { selectEntries } from './offered-entries.ts';
 import { type Attempt, formatFailure, PeerResync } from './peer-resync.ts';
-import { countEntries, serveTable } from './serve-table.ts';
+import { countEntries, serveTable, type TableSource } from './serve-table.ts';
 import type { ResyncTransport } from './tls-transport.ts';
 
 /** An older kernel lists this many entries in a second or two. */
@@ -48,6 +50,8 @@ export interface ResyncManagerOptions {
   readonly keys: () => readonly Uint8Array[];
   readonly relayedVips: () => readonly string[];
   readonly readTimeouts: () => Promise<IpvsTimeouts>;
+  readonly templates: CopyOptions['templates'];
+  readonly listMappings: () => Promise<Mapping[]>;
   /** Called when a resync has ended. */
   readonly onChange: () => void;
 }
@@ -60,8 +64,8 @@ interface Setup extends StoredConfig {
 export class ResyncManager {
   readonly #options: ResyncManagerOptions;
   readonly #listener: ReturnType<ResyncTransport['createListener']>;
-  /** The channel on which each peer is copying this director's table. */
-  readonly #served = new Map<Address, Channel>();
+  /** The channel on which each peer is copying this director's table, and that for its mappings. */
+  readonly #served = new Map<string, Channel>();
   #resyncs = new Map<string, PeerResync>();
   /** null if this director has no connection sync. */
   #setup: Setup | null = null;
@@ -189,39 +193,65 @@ export class ResyncManager {
   }
 
   async #copy(peer: Peer, attempt: Attempt): Promise<void> {
-    const { clock, keys, connectionTable, resyncTransport } = this.#options;
+    const { clock, connectionTable, templates } = this.#options;
     const { signal } = attempt;
-    if (this.#setup === null) throw new Error('connection sync is off');
-    const { config, address, endpoint } = this.#setup;
-    const channel = new Channel(clock, await resyncTransport.connect(address, peer.address, keys()));
-    signal.addEventListener('abort', () => channel.close());
-    try {
+    await this.#withChannel(peer, (channel, { config, endpoint }) => {
+      signal.addEventListener('abort', () => channel.close());
       signal.throwIfAborted();
-      await copyTable({ ...connectionTable, ...attempt, channel, config, endpoint, now: () => clock.now() });
+      return copyTable({
+        ...connectionTable,
+        ...attempt,
+        channel,
+        config,
+        endpoint,
+        templates,
+        now: () => clock.now(),
+      });
+    });
+  }
+
+  /** @throws Error */
+  fetchMappings(peer: Peer): Promise<Mapping[]> {
+    return this.#withChannel(peer, fetchMappings);
+  }
+
+  async #withChannel<T>(peer: Peer, work: (channel: Channel, setup: Setup) => Promise<T>): Promise<T> {
+    const { clock, keys, resyncTransport } = this.#options;
+    const setup = this.#setup;
+    if (setup === null) throw new Error('connection sync is off');
+    const channel = new Channel(clock, await resyncTransport.connect(setup.address, peer.address, keys()));
+    try {
+      return await work(channel, setup);
     } finally {
       channel.close();
     }
   }
 
   async #serve(channel: Channel, source: Address): Promise<void> {
+    let key = '';
+    try {
+      const opening = await channel.receive(openingSchema);
+      key = `${source} ${opening.type}`;
+      this.#served.get(key)?.close();
+      this.#served.set(key, channel);
+      if (opening.type === 'ask-mappings') await serveMappings(channel, await this.#options.listMappings());
+      else if (this.#setup !== null) await serveTable(channel, opening.hasStarted, this.#describeTable(this.#setup));
+    } catch (error) {
+      await this.#reportFailure(channel, (error as Error).message);
+    }
+    channel.close();
+    if (this.#served.get(key) === channel) this.#served.delete(key);
+  }
+
+  #describeTable({ config }: Setup): TableSource {
     const { clock, connectionTable, view, readTimeouts, relayedVips } = this.#options;
-    const table = () => view.table.entries;
-    const config = this.#setup?.config;
-    this.#served.get(source)?.close();
-    this.#served.set(source, channel);
     const getRoles = () => ({
       reports: view.vrrp.instances,
       peerMasters: listPeerMasters(view.peers.all, clock.now()),
       relayedVips: relayedVips(),
     });
-    if (config !== undefined) {
-      const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
-      await serveTable(channel, { ...connectionTable, table, readTimeouts, select, now: () => clock.now() }).catch(
-        ({ message }: Error) => this.#reportFailure(channel, message),
-      );
-    }
-    channel.close();
-    if (this.#served.get(source) === channel) this.#served.delete(source);
+    const select = (hasStarted: boolean) => selectEntries(config, getRoles(), hasStarted);
+    return { ...connectionTable, table: () => view.table.entries, readTimeouts, select, now: () => clock.now() };
   }
 
   /** The receiver raises the alarm and tries again. It closes the channel when it has read the cause. */

@@ -4,7 +4,7 @@ import { RESYNC_LIMIT_MS } from '../../model/status/resync.ts';
 import type { ListTablePages } from '../kernel/connection-table.ts';
 import type { ServiceEntry } from '../wire/ipvs.ts';
 import type { Channel } from './channel.ts';
-import { BATCH_LINES, type Batch, nextSchema, type Offer, openSchema } from './messages.ts';
+import { BATCH_LINES, type Batch, nextSchema, type Offer } from './messages.ts';
 import type { Selection } from './offered-entries.ts';
 
 /** On a slow kernel, a batch ends after this time, so that its first lines are still true when they are loaded. */
@@ -20,8 +20,7 @@ export interface TableSource {
 }
 
 /** @throws Error when the channel closes, which is also the normal end */
-export async function serveTable(channel: Channel, source: TableSource): Promise<void> {
-  const { hasStarted } = await channel.receive(openSchema);
+export async function serveTable(channel: Channel, hasStarted: boolean, source: TableSource): Promise<void> {
   const { tcpMs, udpMs } = await source.readTimeouts();
   const selection = source.select(hasStarted);
   const size = countEntries(source.table());

@@ -1,6 +1,6 @@
 /** Creates the supervisor's components. They share one view, and report their events to supervisor.ts. */
 
-import { listIpvsSysctls } from '../../model/config/connection-sync.ts';
+import { hasSyncDaemons, listIpvsSysctls } from '../../model/config/connection-sync.ts';
 import { Announcer } from '../bgp/announcer.ts';
 import { BlockManager } from '../blocks/block-manager.ts';
 import { findLead } from '../checks/fail-back-notes.ts';
@@ -34,6 +34,7 @@ import { OverrideManager } from '../overrides/override-manager.ts';
 import { OverrideStore } from '../overrides/override-store.ts';
 import { PeerSync } from '../peer-sync/peer-sync.ts';
 import { ResyncManager } from '../resync/resync-manager.ts';
+import { Sessions } from '../sessions/sessions.ts';
 import { countActiveConnections } from '../table/table-lookup.ts';
 import type { SupervisorSystem } from './system.ts';
 
@@ -58,6 +59,7 @@ export class Components {
   readonly peerSync: PeerSync;
   readonly holdManager: HoldManager;
   readonly resync: ResyncManager;
+  readonly sessions: Sessions;
   readonly isolation = new IsolationTracker();
   readonly roles: RoleKeeper;
   readonly keyRotation: KeyRotator;
@@ -131,13 +133,12 @@ export class Components {
     this.holdManager = new HoldManager({ ...options, onChange: events.onHoldChange });
     const onReclaim = (instance: string): void => this.notifications.onRivalGone(instance);
     this.roles = new RoleKeeper({ ...options, holdManager: this.holdManager, vrrpClient, onReclaim, onChange });
-    this.resync = new ResyncManager({
+    this.sessions = new Sessions({
       ...options,
-      keys: () => this.peerSync.keys,
-      relayedVips: () => this.handOvers.relayedVips,
-      readTimeouts: () => options.ipvs.timeouts(),
-      onChange: events.onResyncEnd,
+      fetchMappings: (peer) => this.resync.fetchMappings(peer),
+      onRecovery: () => this.resync.request(),
     });
+    this.resync = this.#createResync(options, events);
     const paths = { hmacState: `${stateFolder}/hmac.json`, lastGood: `${stateFolder}/last-good.json` };
     this.keyRotation = new KeyRotator({ ...options, paths, send: (message) => vrrpClient.send(message) });
     const { prober } = this.checks;
@@ -188,6 +189,7 @@ export class Components {
       relays: { services: () => this.handOvers.services, markings: () => this.handOvers.markings },
       withConnectionExpiry: (work) => withConnectionExpiry(this.temporarySysctls, work),
       setRescheduling: createRescheduleSwitch(this.temporarySysctls),
+      canEndFlows: () => this.view.stored !== null && hasSyncDaemons(this.view.stored.config),
       hashTables: this.#hashTables,
       resetter: new ConnectionResetter({
         ...options,
@@ -230,8 +232,21 @@ export class Components {
         ...(this.announcer.announcedVips.length > 0 && { announcedVips: this.announcer.announcedVips }),
         ...(this.ipvsController.settings.isSyncBusy && { isBusy: true }),
         ...(this.resync.isOffered && { offersResync: true }),
+        ...(this.sessions.syncWatch.isTesting && { testsSync: true }),
       }),
       onChange: onPeerSync,
+    });
+  }
+
+  #createResync(options: SharedOptions, { onResyncEnd }: EventHandlers): ResyncManager {
+    return new ResyncManager({
+      ...options,
+      templates: this.sessions.templates,
+      listMappings: () => this.sessions.mappings.list(),
+      keys: () => this.peerSync.keys,
+      relayedVips: () => this.handOvers.relayedVips,
+      readTimeouts: () => options.ipvs.timeouts(),
+      onChange: onResyncEnd,
     });
   }
 

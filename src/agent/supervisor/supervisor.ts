@@ -67,7 +67,7 @@ export class Supervisor {
     await ipvsController.start(stored);
     if (isReturn) this.components.checks.prober.runNewProbes(true);
     if (activeConfig.trial !== null) this.#beginTrial(true);
-    this.#configureResync(stored);
+    this.#configureCopies(stored);
     notifications.checkHealthChanges();
     vrrpClient.start();
   }
@@ -77,13 +77,14 @@ export class Supervisor {
     const isPermanent = this.system.fs.existsSync(this.system.handoverMark);
     await Promise.all([this.components.announcer.stop(isPermanent), isPermanent && this.#waitForVrrpShutdown()]);
     peerSync.stop();
-    this.#configureResync(null);
+    this.components.resync.configure(null);
     vrrpClient.stop();
     trackers.stop();
     await Promise.all([
       notifications.stop(isPermanent),
       ipvsController.stop(isPermanent),
       this.components.blocks.stop(),
+      this.components.sessions.stop(),
       roles.stop(),
       isPermanent && this.components.hostMonitor.firewall.close(),
       isPermanent && this.#waitForLastSyncMessage(),
@@ -127,7 +128,7 @@ export class Supervisor {
       ipvsController.configure(next, isReturn),
       this.components.blocks.configure(next),
     ]);
-    this.#configureResync(next);
+    this.#configureCopies(next);
     if (errors.length === 0) this.components.announcer.configure(next);
     notifications.checkHealthChanges();
     if (errors.length > 0 || next === null) return errors;
@@ -139,7 +140,8 @@ export class Supervisor {
   }
 
   /** Call this after IPVS has the configuration, because the kernel binds an entry to its service when it is loaded. */
-  #configureResync(stored: StoredConfig | null): void {
+  #configureCopies(stored: StoredConfig | null): void {
+    this.components.sessions.configure(stored);
     this.components.resync.configure(stored);
   }
 
@@ -217,6 +219,7 @@ export class Supervisor {
     blocks.tick();
     holdManager.expire();
     handOvers.onReconciled();
+    this.components.sessions.update();
     this.components.hostMonitor.check(this.stored);
     roles.updateRoles();
     roles.updateGuard();
@@ -244,6 +247,7 @@ export class Supervisor {
     const { roles, keyRotation, resync } = this.components;
     this.#followWriters();
     keyRotation.advance();
+    this.components.sessions.update();
     resync.update();
     this.#updateRoles();
     roles.updateHolds();
@@ -308,5 +312,6 @@ export class Supervisor {
     peerSync.broadcast();
     roles.updateGuard();
     resync.onTransitions(transitions);
+    this.components.sessions.update(transitions.some(({ to }) => to === 'MASTER'));
   }
 }

@@ -3,7 +3,11 @@ import { type Address, getFamily } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
 import { listFtpPorts, needsConntrackRule } from '../../model/config/ftp-helper.ts';
 import { getServiceFamily } from '../../model/config/listeners.ts';
-import { listMasqueradedAddresses } from '../../model/config/masquerading.ts';
+import {
+  listMasqueradedNetworks,
+  listMasqueradedRealservers,
+  type MasqueradedSource,
+} from '../../model/config/masquerading.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 
@@ -14,8 +18,9 @@ import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 export function listSourceNatRules(config: Config, self: string): SourceNatRule[] {
   const translations = [
     ...config.services.flatMap(listServiceRules),
-    ...listMasqueradeRules(config),
+    ...listMasqueradedRealservers(config).map(toMasqueradeRule),
     ...listFtpDataRules(config),
+    ...listNetworkRules(config),
   ];
   const families = new Set(translations.map(({ family }) => family));
   const rules = [
@@ -80,12 +85,19 @@ function listFtpDataRules({ services }: Config): SourceNatRule[] {
   });
 }
 
-function listMasqueradeRules(config: Config): SourceNatRule[] {
-  return listMasqueradedAddresses({ realservers: config.realservers ?? [] }).map(({ rip, to }) => ({
-    family: getFamily(rip),
-    source: rip,
-    to,
-  }));
+function toMasqueradeRule({ family, from, to }: MasqueradedSource): SourceNatRule {
+  return { family, source: from, to };
+}
+
+/** The most specific network decides. Traffic into a masqueraded network keeps its source. */
+function listNetworkRules(config: Config): SourceNatRule[] {
+  const getLength = ({ from }: MasqueradedSource): number => Number(from.split('/')[1] ?? 128);
+  const networks = listMasqueradedNetworks(config).sort((a, b) => getLength(b) - getLength(a));
+  const inner = networks.filter((network) => getLength(network) > 0);
+  return [
+    ...inner.map(({ family, from }) => ({ family, destination: from, to: null })),
+    ...networks.map(toMasqueradeRule),
+  ];
 }
 
 /** The rule changes no packet. The kernel tracks connections only while some rule asks for their state. */

@@ -29,7 +29,14 @@ export interface SyncEntry extends ConnectionId {
 }
 
 /** IP_VS_CONN_F_* in linux/ip_vs.h. A forwarding method without replies has IP_VS_CONN_F_NOOUTPUT too. */
-export const SYNC_FLAGS = { nat: 0, tun: 0x0082, dr: 0x0083, inactive: 0x0100, template: 0x1000 } as const;
+export const SYNC_FLAGS = {
+  nat: 0,
+  tun: 0x82,
+  dr: 0x83,
+  inactive: 0x100,
+  noClientPort: 0x800,
+  template: 0x1000,
+} as const;
 /** The states of an open connection: IP_VS_TCP_S_ESTABLISHED, IP_VS_UDP_S_NORMAL and IP_VS_SCTP_S_ESTABLISHED. */
 export const OPEN_STATES: ReadonlyMap<string, number> = new Map([
   ['tcp', 1],
@@ -39,8 +46,9 @@ export const OPEN_STATES: ReadonlyMap<string, number> = new Map([
 
 const VERSION = 1;
 const HEADER_LENGTH = 8;
-const IPV4 = { type: 0, size: 36, addressLength: 8 } as const;
-const IPV6 = { type: 1, size: 72, addressLength: 39 } as const;
+/** `nowhere` is an address that no host has: 240.0.0.1 (RFC 1112), and 100::1 (RFC 6666). */
+const IPV4 = { type: 0, size: 36, addressLength: 8, nowhere: 'F0000001' } as const;
+const IPV6 = { type: 1, size: 72, addressLength: 39, nowhere: `0100:${'0000:'.repeat(6)}0001` } as const;
 const PROTOCOLS: Readonly<Record<string, number>> = { ip: 0, ...PROTOCOL_NUMBERS };
 const PROTOCOL_NAMES = new Map(Object.entries(PROTOCOLS).map(([name, number]) => [number, name]));
 /** The IPVS state of a closed TCP connection (IP_VS_TCP_S_CLOSE). */
@@ -68,6 +76,28 @@ export function encodeExpiryMessages(syncId: number, connections: readonly Synce
   return encodeSyncMessages(syncId, entries);
 }
 
+/**
+ * Returns an entry that takes the place of a connection's entry at once, even while packets arrive. The kernel deletes
+ * an entry when an active one with another destination is synced (ip_vs_proc_conn). The stand-in lasts one second.
+ * @param packets - `drop` discards the connection's packets meanwhile; with `ignore`, they match no entry
+ */
+export function toStandIn(connection: ConnectionId, packets: 'drop' | 'ignore'): SyncEntry {
+  const { protocol, client, clientPort, virtual, virtualPort } = connection;
+  return {
+    protocol,
+    client,
+    clientPort,
+    virtual,
+    virtualPort,
+    destination: client.length === IPV4.addressLength ? IPV4.nowhere : IPV6.nowhere,
+    destinationPort: virtualPort,
+    flags: SYNC_FLAGS.dr | (packets === 'ignore' ? SYNC_FLAGS.noClientPort : 0),
+    state: protocol === 'tcp' ? CLOSED : 0,
+    mark: 0,
+    timeoutSeconds: 1,
+  };
+}
+
 /** Each message has a single address family. */
 export function encodeSyncMessages(syncId: number, entries: readonly SyncEntry[]): Uint8Array[] {
   return [IPV4, IPV6].flatMap(({ type, size, addressLength }) => {
@@ -75,19 +105,27 @@ export function encodeSyncMessages(syncId: number, entries: readonly SyncEntry[]
     const sameFamily = entries.filter(({ client }) => client.length === addressLength);
     return Array.from({ length: Math.ceil(sameFamily.length / perMessage) }, (_, index) => {
       const batch = sameFamily.slice(index * perMessage, (index + 1) * perMessage);
-      const writer = writeHeader(syncId, batch.length, size);
+      const writer = writeHeader(syncId, batch.length, batch.length * size);
       for (const entry of batch) writeEntry(writer, type, size, entry);
       return writer.done();
     });
   });
 }
 
-export function encodeEmptyMessage(syncId: number): Uint8Array {
-  return writeHeader(syncId, 0, 0).done();
+/** Encodes a message without entries. The kernel ignores the text that follows its header. */
+export function encodeEmptyMessage(syncId: number, text = ''): Uint8Array {
+  const bytes = Buffer.from(text);
+  return writeHeader(syncId, 0, bytes.length).bytes(bytes).done();
 }
 
-function writeHeader(syncId: number, count: number, entrySize: number): Writer {
-  const length = HEADER_LENGTH + count * entrySize;
+/** Returns the text of a message without entries, or undefined for any other message. */
+export function decodeEmptyMessage(syncId: number, message: Uint8Array): string | undefined {
+  const isEmpty = isAccepted(syncId, message) && message[4] === 0;
+  return isEmpty ? Buffer.from(message.subarray(HEADER_LENGTH)).toString() : undefined;
+}
+
+function writeHeader(syncId: number, count: number, bodyLength: number): Writer {
+  const length = HEADER_LENGTH + bodyLength;
   return new Writer(length).u8(0).u8(syncId).u16(length).u8(count).u8(VERSION).u16(0);
 }
 
@@ -102,19 +140,32 @@ function writeEntry(writer: Writer, type: number, size: number, entry: SyncEntry
   }
 }
 
-/** Returns the entries of a message, without their options. Like the kernel, it stops at the first malformed part. */
-export function decodeSyncMessage(syncId: number, message: Uint8Array): SyncEntry[] {
-  if (message.length < HEADER_LENGTH || (syncId !== 0 && message[1] !== syncId) || message[5] !== VERSION) return [];
+/**
+ * Returns the entries of a message, without their options. Like the kernel, it stops at the first malformed part.
+ * @param flags - selects the entries that have these flags
+ */
+export function decodeSyncMessage(syncId: number, message: Uint8Array, flags = 0): SyncEntry[] {
+  if (!isAccepted(syncId, message)) return [];
   const entries: SyncEntry[] = [];
   for (let at = HEADER_LENGTH; at + IPV4.size <= message.length;) {
     const reader = new Reader(message.subarray(at));
     const [type, protocol, size] = [reader.u8(), PROTOCOL_NAMES.get(reader.u8()), reader.u16()];
     const isIpv4 = type === IPV4.type;
     if (size < (isIpv4 ? IPV4 : IPV6).size || at + size > message.length) break;
-    if (protocol !== undefined) entries.push(readEntry(reader, protocol, isIpv4 ? readIpv4 : readIpv6));
+    if (protocol !== undefined && hasFlags(message, at, flags))
+      entries.push(readEntry(reader, protocol, isIpv4 ? readIpv4 : readIpv6));
     at += Math.ceil(size / 4) * 4;
   }
   return entries;
+}
+
+function isAccepted(syncId: number, message: Uint8Array): boolean {
+  return message.length >= HEADER_LENGTH && (syncId === 0 || message[1] === syncId) && message[5] === VERSION;
+}
+
+/** Reads only the lower 16 bits, which have all the flags that are synced. */
+function hasFlags(message: Uint8Array, entryAt: number, flags: number): boolean {
+  return ((((message[entryAt + 6] ?? 0) << 8) | (message[entryAt + 7] ?? 0)) & flags) === flags;
 }
 
 function readEntry(reader: Reader, protocol: string, readAddress: (reader: Reader) => string): SyncEntry {

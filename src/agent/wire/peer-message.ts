@@ -85,6 +85,8 @@ export interface PeerSyncMessage {
   readonly isBusy?: true;
   /** Set if the peers can copy the sender's connection table. */
   readonly offersResync?: true;
+  /** Set if the sender tests the sync channel, and offers its source NAT mappings. Absent before release 0.36.0. */
+  readonly testsSync?: true;
   /** The first VIP of each announcement whose lease the sender renews. Absent if there is none. */
   readonly announcedVips?: readonly string[];
   /** Absent before release 0.19.0. */
@@ -127,6 +129,8 @@ const PART_UNHEARD = 15;
 const PART_TRIAL = 16;
 /** The type codes of the optional message parts that carry `failBacks` and `writers`, which are always packed. */
 const [PART_FAIL_BACKS, PART_WRITERS] = [17, 18] as const;
+/** The type code of the optional message part that stands for `testsSync`. */
+const PART_TESTS_SYNC = 19;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
 /** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
@@ -152,6 +156,7 @@ export function encodePeerMessage(message: PeerSyncMessage): Uint8Array {
   if (message.relayedVips !== undefined) writeList(writer, PART_RELAYED, PART_PACKED_RELAYED, message.relayedVips);
   writeFlag(writer, PART_BUSY, message.isBusy);
   writeFlag(writer, PART_RESYNC, message.offersResync);
+  writeFlag(writer, PART_TESTS_SYNC, message.testsSync);
   if (message.announcedVips !== undefined) writePacked(writer, PART_ANNOUNCED, message.announcedVips);
   if (message.standings !== undefined) writePacked(writer, PART_STANDINGS, formatStandings(message.standings));
   writeFlag(writer, PART_UNHEARD, message.isRecipientUnheard);
@@ -246,6 +251,7 @@ type OptionalParts = Pick<
   | 'relayedVips'
   | 'isBusy'
   | 'offersResync'
+  | 'testsSync'
   | 'announcedVips'
   | 'standings'
   | 'failBacks'
@@ -300,6 +306,7 @@ function readFlags(parts: ReadonlyMap<number, Uint8Array>): Partial<OptionalPart
     ...(parts.has(PART_KEYED_HASHES) && { acceptsKeyedHashes: true }),
     ...(parts.has(PART_BUSY) && { isBusy: true }),
     ...(parts.has(PART_RESYNC) && { offersResync: true }),
+    ...(parts.has(PART_TESTS_SYNC) && { testsSync: true }),
   };
 }
 

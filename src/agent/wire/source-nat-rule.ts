@@ -4,9 +4,10 @@ import type { Address, Family, Ports } from '../../model/address.ts';
 /** A rule for packets that leave the director. All conditions that are set must match. */
 export interface SourceNatRule {
   readonly family: Family;
-  readonly source?: Address;
+  /** An address or a network, like `destination`. */
+  readonly source?: string;
   /** The destination address after IPVS has translated it. */
-  readonly destination?: Address;
+  readonly destination?: string;
   /** The address and port that the client has connected to. Port 0 matches every port. */
   readonly listener?: Ports & { readonly address: Address; readonly protocol: 'tcp' | 'udp' | 'sctp' };
   readonly mark?: number;

@@ -18,3 +18,12 @@ function extractErrorMessage(body: string): string {
   }
   return body.trim().slice(0, 300);
 }
+
+/** Returns the JSON body of an agent's raw HTTP response, or undefined if it has none. */
+export function parseAgentReply(output: string): unknown {
+  try {
+    return JSON.parse(parseRawHttpResponse(output)?.body ?? '');
+  } catch {
+    return undefined;
+  }
+}

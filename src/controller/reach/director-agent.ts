@@ -3,6 +3,7 @@
 import type { Address } from '../../model/address.ts';
 import type { ConnectionEntry } from '../../model/ipvs-connection.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import { type TrackedSample, trackedSampleSchema } from '../../model/status/tracked-sample.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
 import {
   type EstablishedConnections,
@@ -16,7 +17,7 @@ import { AGENT_STEP, buildAgentRequest } from '../host/operations/agent-service.
 import { AGENT_QUERY } from '../host/operations/required-host-facts.ts';
 import type { Step } from '../transport/shell/script-step-types.ts';
 import type { Connection } from '../transport/ssh/connection.ts';
-import { parseAgentError } from './agent-error.ts';
+import { parseAgentError, parseAgentReply } from './agent-error.ts';
 import { HostError } from './host-failure.ts';
 
 /** A client for the agent on one director. Every method can throw HostError or an SSH transport error. */
@@ -27,6 +28,8 @@ export interface DirectorAgent {
   /** Sends one request for each body, in one script. If some are refused, the others are still sent. */
   post(path: string, ...bodies: readonly object[]): Promise<void>;
   established(query: EstablishedQuery): Promise<EstablishedConnections>;
+  /** Samples the connections that the director routes, or looks for those with these keys. */
+  tracked(keys?: readonly string[]): Promise<TrackedSample>;
   listeners(): Promise<readonly ListeningSocket[]>;
   /** Lists the IPVS connection entries that lead to these realserver addresses. */
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
@@ -51,6 +54,13 @@ export function createDirectorAgent(name: string, connection: Connection, signal
     return script.map((_step, index) => steps[index]?.stdout ?? '');
   };
   const run = async (step: Step): Promise<string> => (await runAll([step])).join('');
+  const post = async (path: string, bodies: readonly object[]): Promise<string[]> => {
+    const requests = bodies.map((body) => buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`, AGENT_SECONDS));
+    const responses = await runAll(requests.map((request) => ({ name: AGENT_STEP, commands: [request] })));
+    const refusal = responses.map(parseAgentError).find((error) => error !== null);
+    if (refusal !== undefined) throw new HostError(name, `the agent request failed: ${refusal}`);
+    return responses;
+  };
   return {
     name,
     async state(wait = 'patient') {
@@ -59,13 +69,12 @@ export function createDirectorAgent(name: string, connection: Connection, signal
       if (state === null) throw new HostError(name, `cannot read the agent's state: ${silence}`);
       return state;
     },
-    async post(path, ...bodies) {
-      const requests = bodies.map((body) =>
-        buildAgentRequest('POST', path, `${JSON.stringify(body)}\n`, AGENT_SECONDS),
-      );
-      const responses = await runAll(requests.map((request) => ({ name: AGENT_STEP, commands: [request] })));
-      const refusal = responses.map(parseAgentError).find((error) => error !== null);
-      if (refusal !== undefined) throw new HostError(name, `the agent request failed: ${refusal}`);
+    post: async (path, ...bodies) => void (await post(path, bodies)),
+    async tracked(keys) {
+      const [response = ''] = await post('/v1/tracked', [{ keys }]);
+      const sample = trackedSampleSchema.safeParse(parseAgentReply(response));
+      if (!sample.success) throw new HostError(name, 'the agent did not list its conntrack table');
+      return sample.data;
     },
     async established(query) {
       const text = establishedFact.script(query);

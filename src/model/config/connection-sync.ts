@@ -4,6 +4,7 @@
  * by packet count therefore loses the copies of quiet connections. Syncing by time sends the first packet of an
  * established connection, its close, and in between the first packet after each refresh period.
  */
+import { type Address, getFamily, isLinkLocal } from '../address.ts';
 import type { Config, ConnectionSyncConfig } from './config.ts';
 
 type SyncSettings = Pick<Config, 'ipvs' | 'sync' | 'services'>;
@@ -97,4 +98,56 @@ export function getSyncInterface(
 /** Whether connection sync is on and has at least two participants. */
 export function isSyncActive({ sync, directors }: Pick<Config, 'sync' | 'directors'>): boolean {
   return sync.enabled && (directors.length > 1 || sync.unmanagedPeers === true);
+}
+
+/** Whether the directors run the kernel's sync daemons. */
+export function hasSyncDaemons(config: Pick<Config, 'sync' | 'directors' | 'services'>): boolean {
+  return isSyncActive(config) && config.services.length > 0;
+}
+
+/**
+ * The VXLAN link of `sync.transport: unicast`. The kernel sends sync messages only from an interface with an address.
+ * All directors use the same one, so that the link needs no route.
+ */
+export const SYNC_TUNNEL = { device: 'lvs-sync', port: 8113, address: '169.254.81.1' as Address } as const;
+
+/** The port in conntrackd's own examples. */
+export const CONNTRACKD_PORT = 3780;
+
+export function hasSyncTunnel(config: Pick<Config, 'sync' | 'directors' | 'services'>): boolean {
+  return hasSyncDaemons(config) && config.sync.transport === 'unicast';
+}
+
+export function runsConntrackd({ sync, directors }: Pick<Config, 'sync' | 'directors'>): boolean {
+  return sync.enabled && sync.conntrackd === true && directors.length === 2;
+}
+
+/** The addresses between which the tunnel and conntrackd send their messages. */
+export interface SyncLink {
+  readonly device: string;
+  readonly address: Address;
+  readonly peers: readonly Address[];
+}
+
+/** Prefers IPv4. Returns undefined unless all directors have a `dip` of one family on their sync interface. */
+export function findSyncLink(config: Pick<Config, 'sync' | 'directors'>, self: string): SyncLink | undefined {
+  for (const family of [4, 6]) {
+    const ends = config.directors.flatMap(({ name, dips }) => {
+      const device = getSyncInterface(config, name);
+      const dip = dips.find(
+        (own) => own.interface === device && getFamily(own.address) === family && !isLinkLocal(own.address),
+      );
+      return dip ? [{ name, device: dip.interface, address: dip.address }] : [];
+    });
+    const own = ends.find(({ name }) => name === self);
+    if (own === undefined || ends.length < config.directors.length) continue;
+    const peers = ends.filter((end) => end !== own).map(({ address }) => address);
+    return { device: own.device, address: own.address, peers: peers.sort() };
+  }
+  return undefined;
+}
+
+/** Lists the UDP ports on which a director takes unicast messages from its peers' sync addresses. */
+export function listSyncLinkPorts(config: Pick<Config, 'sync' | 'directors' | 'services'>): number[] {
+  return [...(hasSyncTunnel(config) ? [SYNC_TUNNEL.port] : []), ...(runsConntrackd(config) ? [CONNTRACKD_PORT] : [])];
 }

@@ -3,7 +3,14 @@
 import { type Family, getFamily } from '../address.ts';
 import { type BgpSession, listAnnouncedVips, listBgpSessions } from '../config/bgp.ts';
 import type { Config, DirectorConfig } from '../config/config.ts';
-import { getSyncInterface, isSyncActive } from '../config/connection-sync.ts';
+import {
+  findSyncLink,
+  getSyncInterface,
+  hasSyncTunnel,
+  isSyncActive,
+  listSyncLinkPorts,
+  SYNC_TUNNEL,
+} from '../config/connection-sync.ts';
 import { listTranslatedAddresses } from '../config/connection-tracking.ts';
 import { type InstanceMembership, listMemberships } from '../config/director-interfaces.ts';
 import { getMetricsEndpoint } from '../config/metrics-endpoint.ts';
@@ -45,6 +52,7 @@ export function listDirectorInboundTraffic(config: Config, director: DirectorCon
     ...listForwardedTraffic(config, memberships, director),
     ...listMetricsTraffic(config, director),
     ...listConnectionSyncTraffic(config, director),
+    ...listSyncLinkTraffic(config, director),
     ...listInPathReplyTraffic(config),
     ...listPeerSyncTraffic(config, director),
     ...listResyncTraffic(config, director),
@@ -95,6 +103,7 @@ function listConnectionSyncTraffic(
     purpose: 'connection sync',
   } as const;
   if (config.sync.unmanagedPeers) return [traffic];
+  if (hasSyncTunnel(config)) return [{ ...traffic, interface: SYNC_TUNNEL.device, source: SYNC_TUNNEL.address }];
   return senders.flatMap((peer): InboundTraffic[] => {
     if (group.startsWith('ff02:')) return [{ ...traffic, source: LINK_LOCAL_NETWORK }];
     const peerDevice = getSyncInterface(config, peer.name);
@@ -102,6 +111,24 @@ function listConnectionSyncTraffic(
     // The topology need not name the addresses of a separate sync interface.
     return dips.length === 0 ? [traffic] : dips.map(({ address }) => ({ ...traffic, source: address }));
   });
+}
+
+function listSyncLinkTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {
+  const link = findSyncLink(config, name);
+  return listSyncLinkPorts(config).flatMap(
+    (port) =>
+      link?.peers.map(
+        (source): InboundTraffic => ({
+          family: getFamily(source),
+          protocol: 'udp',
+          port,
+          source,
+          destination: link.address,
+          usualAddress: link.address,
+          purpose: port === SYNC_TUNNEL.port ? 'connection sync tunnel' : 'conntrackd',
+        }),
+      ) ?? [],
+  );
 }
 
 function listPeerSyncTraffic(config: Config, { name }: DirectorConfig): InboundTraffic[] {

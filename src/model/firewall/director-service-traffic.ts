@@ -13,7 +13,7 @@ import {
 import { listFtpPorts } from '../config/ftp-helper.ts';
 import type { Listener } from '../config/listen-address-schema.ts';
 import { acceptsPort } from '../config/listeners.ts';
-import { listMasqueradedAddresses } from '../config/masquerading.ts';
+import { listMasqueradedSources } from '../config/masquerading.ts';
 import type { ServiceConfig } from '../config/virtual-service.ts';
 import { type InboundTraffic, toTrafficPorts } from './inbound-traffic.ts';
 
@@ -64,14 +64,14 @@ export function listForwardedTraffic(
   const interfaces = [...new Set([...dips.map((dip) => dip.interface), ...listVirtualInterfaces(memberships)])];
   const tracksAll = keepsConntrackEntries(config);
   const replies = config.services.flatMap((service) => listNatReplies(service, interfaces, tracksAll));
-  const outbound = listMasqueradedAddresses(config).flatMap(({ realserver, rip }) =>
+  const outbound = listMasqueradedSources(config).flatMap(({ name, from, family }) =>
     (['tcp', 'udp'] as const).map(
       (protocol): InboundTraffic => ({
-        family: getFamily(rip),
+        family,
         protocol,
         port: null,
-        forwarded: { from: rip, interfaces },
-        purpose: `outbound connections of ${realserver}`,
+        forwarded: { from, interfaces },
+        purpose: `outbound connections of ${name}`,
       }),
     ),
   );

@@ -46,10 +46,10 @@ export interface InboundTraffic {
   readonly usualInterface?: string;
   readonly usualAddress?: Address;
   /**
-   * Set for NAT replies, which the director forwards instead of receiving them itself. They come from the realserver
-   * address `from` and the source port `port`, and arrive on one of `interfaces`.
+   * Set for NAT replies, which the director forwards instead of receiving them itself. They come from the address or
+   * network `from` and the source port `port`, and arrive on one of `interfaces`.
    */
-  readonly forwarded?: { readonly from: Address; readonly interfaces: readonly string[] };
+  readonly forwarded?: { readonly from: string; readonly interfaces: readonly string[] };
   /** The service whose requests or replies these are. */
   readonly service?: string;
   /** Why the firewall must let these packets in, as shown to the operator. */

@@ -193,6 +193,18 @@ export const agentState = z.object({
        */
       sends: z.boolean(),
       hears: z.boolean(),
+      /** The peers whose test messages do not arrive on the sync channel. Absent before release 0.36.0. */
+      unheard: z.array(z.string()).optional(),
+    })
+    .optional(),
+  /** What became of the inherited source NAT connections at the last takeover. Absent if there has been none. */
+  sourceNatTakeover: z
+    .object({
+      isRunning: z.boolean(),
+      restored: z.number().int(),
+      /** The connections with a VIP as their source that could not be restored, and were reset. */
+      lost: z.number().int(),
+      problem: z.string().nullable(),
     })
     .optional(),
   /** What this director does about its VIPs, and why. Absent before release 0.31.0. */

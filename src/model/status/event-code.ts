@@ -105,10 +105,14 @@ export const EVENT_CODES = {
   'ipvs.resync_completed': 'The agent has copied the connection table of another director.',
   'ipvs.resync_failed': 'The agent could not copy the connection table of another director, or send its own.',
   'ipvs.settings_failed': 'Firewall marks, timeouts or connection sync daemons could not be set up.',
+  'ipvs.sessions_at_risk':
+    'The agent could not keep source NAT connections or persistent clients ready, or conntrackd has failed.',
+  'ipvs.source_nat_restored': 'A new MASTER has restored or reset the source NAT connections of the old one.',
   'ipvs.sync_filter_failed':
     "The firewall rule that drops this director's own connection sync messages could not be installed.",
   'ipvs.table_failed': 'The IPVS table could not be read or changed.',
   'ipvs.table_recovered': 'The IPVS table matches the configuration again after an error.',
+  'ipvs.templates_replaced': 'Persistent clients that another director has moved now have the same realserver here.',
   'ipvs.table_updated': 'The agent changed the IPVS table for the reason given in the message.',
 
   'notify.command_aborted': 'A notify command was terminated because the agent is stopping.',

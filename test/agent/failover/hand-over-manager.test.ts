@@ -74,6 +74,7 @@ describe('the new MASTER', () => {
         id: expect.any(Number),
         group: '224.0.0.81',
         port: 8848,
+        ttl: 1,
       },
     ]);
   });

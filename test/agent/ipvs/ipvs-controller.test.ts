@@ -7,6 +7,7 @@ import { IpvsController, type IpvsControllerOptions } from '../../../src/agent/i
 import type { Firewall } from '../../../src/agent/kernel/firewall.ts';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import { FakeHost } from '../fake-host.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
@@ -28,6 +29,7 @@ function createController(firewall: Firewall, more: Partial<IpvsControllerOption
       ipvs: new FakeIpvs(),
       journal,
       firewall,
+      host: new FakeHost(),
       checks: new HealthChecks({
         ...createRuntime({ journal }),
         clock,

@@ -3,6 +3,7 @@ import { IpvsSettings } from '../../../src/agent/ipvs/ipvs-settings.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import { buildSyncDaemons } from '../../../src/agent/table/sync-daemons.ts';
 import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
+import { FakeHost } from '../fake-host.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
@@ -32,15 +33,15 @@ const STARTED = ['start master eth1 64', 'start backup eth1 32768'];
 describe('the sync daemons', () => {
   it('start once, and are adopted by the next agent', async () => {
     const ipvs = new RoundingIpvs();
-    const first = new IpvsSettings(ipvs, new FakeFirewall());
+    const first = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
     for (let round = 0; round < 3; round++) expect(await first.reconcile(configWith(), 'lb1')).toEqual([]);
-    expect(await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith(), 'lb1')).toEqual([]);
+    expect(await new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost()).reconcile(configWith(), 'lb1')).toEqual([]);
     expect(ipvs.log).toEqual(STARTED);
   });
 
   it('start once if the kernel lowers their message size', async () => {
     const ipvs = new RoundingIpvs();
-    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    const settings = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
     for (let round = 0; round < 2; round++) await settings.reconcile(configWith('sync: { maxlen: 65515 }'), 'lb1');
     expect(ipvs.log).toEqual(['start master eth1 65515', 'start backup eth1 65515']);
   });
@@ -57,13 +58,13 @@ describe('the sync daemons', () => {
     const ipvs = new RoundingIpvs();
     for (const daemon of buildSyncDaemons(configWith(), 'lb1'))
       await ipvs.startDaemon(daemon.role === role ? { ...daemon, ...difference } : daemon);
-    await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith(), 'lb1');
+    await new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost()).reconcile(configWith(), 'lb1');
     expect(ipvs.log.slice(2)).toEqual(isReplaced ? [`stop ${role}`, STARTED.find((line) => line.includes(role))] : []);
   });
 
   it('restart when their parameters change, and stop when sync is disabled', async () => {
     const ipvs = new RoundingIpvs();
-    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    const settings = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
     await settings.reconcile(configWith(), 'lb1');
     await settings.reconcile(configWith('sync: { maxlen: 256 }'), 'lb1');
     expect(ipvs.log.slice(2)).toEqual(['stop master', 'start master eth1 256']);
@@ -73,7 +74,7 @@ describe('the sync daemons', () => {
 
   it('are reported as both running, one running, none running, or not needed', async () => {
     const ipvs = new RoundingIpvs();
-    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    const settings = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
     await settings.reconcile(configWith(), 'lb1');
     expect(settings.sync).toEqual({ interface: 'eth1', id: 51, sends: true, hears: true });
     await ipvs.stopDaemon('backup');
@@ -89,7 +90,7 @@ describe('the sync daemons', () => {
 
   it('restart after another program has stopped them', async () => {
     const ipvs = new RoundingIpvs();
-    const settings = new IpvsSettings(ipvs, new FakeFirewall());
+    const settings = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
     await settings.reconcile(configWith(), 'lb1');
     await ipvs.stopDaemon('backup');
     await settings.reconcile(configWith(), 'lb1');
@@ -99,13 +100,16 @@ describe('the sync daemons', () => {
 
 it('sets only the configured timeouts', async () => {
   const ipvs = new FakeIpvs();
-  await new IpvsSettings(ipvs, new FakeFirewall()).reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
+  await new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost()).reconcile(
+    configWith('ipvs: { timeouts: { tcp: 20m } }'),
+    'lb1',
+  );
   expect(await ipvs.timeouts()).toEqual({ tcpMs: 1_200_000, tcpFinMs: 120_000, udpMs: 300_000 });
 });
 
 it("resets timeouts removed from the configuration to the kernel's defaults, and keeps those set by other programs", async () => {
   const ipvs = new FakeIpvs();
-  const settings = new IpvsSettings(ipvs, new FakeFirewall());
+  const settings = new IpvsSettings(ipvs, new FakeFirewall(), new FakeHost());
   await settings.reconcile(configWith('ipvs: { timeouts: { tcp: 20m, tcp_fin: 10s } }'), 'lb1');
   await ipvs.setTimeouts({ tcpMs: null, tcpFinMs: null, udpMs: 7_000 });
   await settings.reconcile(configWith('ipvs: { timeouts: { tcp: 20m } }'), 'lb1');
@@ -122,8 +126,36 @@ it('reports a firewall error and still applies the other settings', async () => 
   firewall.failure = new KernelError({ operation: 'mark packets', target: '', errno: 0, detail: 'no firewall' });
   const marked = webTopology({ ports: [80], listen: '[10.77.1.100:80]', service: '    fwmark: 6\n' });
   const ipvs = new RoundingIpvs();
-  expect(await new IpvsSettings(ipvs, firewall).reconcile(storedConfig(marked).config, 'lb1')).toEqual([
+  expect(await new IpvsSettings(ipvs, firewall, new FakeHost()).reconcile(storedConfig(marked).config, 'lb1')).toEqual([
     'cannot mark packets: no firewall',
   ]);
   expect(ipvs.log).toEqual(STARTED);
+});
+
+it('moves the sync daemons to the tunnel and back, and restarts them if the tunnel was deleted', async () => {
+  const [ipvs, firewall, host] = [new RoundingIpvs(), new FakeFirewall(), new FakeHost()];
+  host.runShell = async (script) => {
+    const isCreated = script.includes('ip link add');
+    ipvs.log.push(isCreated ? 'create' : 'delete');
+    [host.missing, host.addresses] = isCreated
+      ? [[], [{ device: 'lvs-sync', address: '169.254.81.1' }]]
+      : [['lvs-sync'], []];
+    return { status: 0 };
+  };
+  const settings = new IpvsSettings(ipvs, firewall, host);
+  const apply = async (top) => {
+    expect(await settings.reconcile(configWith(top), 'lb1')).toEqual([]);
+    return ipvs.log.splice(0);
+  };
+  const [unicast, stops] = ['sync: { transport: unicast }', ['stop master', 'stop backup']];
+  const created = [...stops, 'create', 'start master lvs-sync 64', 'start backup lvs-sync 32768'];
+  await apply('');
+  expect([await apply(unicast), await apply(unicast)]).toEqual([created, []]);
+  expect([firewall.syncChannels, firewall.peerRules.map(({ verdict }) => verdict)]).toEqual([
+    [],
+    ['return', 'drop', 'return', 'drop'],
+  ]);
+  host.addresses = [];
+  expect(await apply(unicast)).toEqual(created);
+  expect([await apply(''), firewall.peerRules]).toEqual([[...stops, 'delete', ...STARTED], []]);
 });

@@ -38,6 +38,7 @@ function createCluster({ top = '' } = {}) {
     keys: [KEY],
     table: new FakeConnectionTable(),
     events: [],
+    templates: [],
     isInContact: true,
     lastMessageMs: 0,
     reports: ['public', 'six'].map((name) => instanceReport({ name, state })),
@@ -65,6 +66,8 @@ function createCluster({ top = '' } = {}) {
       })),
       keys: () => own.keys,
       relayedVips: () => [],
+      templates: { hear: (templates) => own.templates.push(...templates), settle: async () => {} },
+      listMappings: async () => own.mappings,
       readTimeouts: async () => TIMEOUTS,
       onChange: () => {},
     });
@@ -328,4 +331,18 @@ describe('the channel', () => {
     await waitFor('complete');
     expect(lb1.manager.alarms).toEqual([]);
   });
+});
+
+it("passes on a MASTER's templates, and carries its source NAT mappings in batches", async () => {
+  const { lb1, lb2, start, waitFor } = createCluster();
+  const ends = { client: '0A090001', virtual: '0A4D0164', destination: '0A4D0115', source: '0A4D0164' };
+  const ports = { virtualPort: 80, destinationPort: 80, sourcePort: 1 };
+  lb1.mappings = toPorts(1_300).map((clientPort) => ({ protocol: 'tcp', ...ends, ...ports, clientPort }));
+  lb1.table.lines = [...idleLines(2), tableLine({ client: ['10.9.0.1', 0], state: 'ASSURED', expires: 200 })];
+  start(lb1, lb2);
+  await waitFor('complete');
+  expect(lb2.templates).toMatchObject([{ clientPort: 0, destination: '0A4D0115' }]);
+  expect(await lb2.manager.fetchMappings(lb1)).toEqual(lb1.mappings);
+  lb1.mappings = [{ ...lb1.mappings[0], source: 'text' }];
+  await expect(lb2.manager.fetchMappings(lb1)).rejects.toThrow('invalid message');
 });

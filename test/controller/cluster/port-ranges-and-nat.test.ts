@@ -8,7 +8,7 @@ import { buildDesiredHosts } from '../../../src/controller/host/desired/compute-
 import { establishedFact } from '../../../src/controller/host/facts/established-connections.ts';
 import { listPathWarnings } from '../../../src/controller/judge/plan/path-warnings.ts';
 import { listTrafficWarnings } from '../../../src/controller/judge/plan/traffic-warnings.ts';
-import { listConnectionCaveats } from '../../../src/controller/steps/failover/connection-caveats.ts';
+import { classifyConnections } from '../../../src/controller/steps/failover/connection-caveats.ts';
 import { assessFilter } from '../../../src/model/firewall/assess-traffic.ts';
 import { findCapture } from '../../../src/model/firewall/captured-traffic.ts';
 import { parseIptablesNat } from '../../../src/model/firewall/iptables-nat-rules.ts';
@@ -113,14 +113,15 @@ it.each([
 it('a plan and a failover name the limits of a layout only if it is in use', () => {
   const describeLimits = (keys: string, realserver?: string) => {
     const config = configWith(`listen: 10.0.0.9:80, mode: nat${keys}`, realserver);
-    const caveats = listConnectionCaveats(config, new Set(['10.0.0.9', '10.0.0.8']));
+    const caveats = classifyConnections(config, config.instances).caveats ?? [];
     return [...(buildDesiredHosts(config)[0].director.notes ?? []), ...caveats].join('\n');
   };
   const hostWide = 'gateway: { via: 10.0.0.8, scope: host }';
   expect(describeLimits('')).toBe('');
-  expect(describeLimits(', source_nat: true')).toMatch(/hides the client's address.*\n.*do not survive/);
+  expect(describeLimits(', source_nat: true')).toMatch(/hides the client's address.*\n.*failover resets.* a VIP/);
+  expect(describeLimits(', source_nat: 10.0.0.8')).toMatch(/^source NAT hides the client's address.*$/);
   expect(describeLimits('', hostWide)).toMatch(/^outbound connections of web1 .*`masquerade: true`\.$/);
-  expect(describeLimits('', `${hostWide}, masquerade: true`)).toMatch(/only new connections work.*\n.*do not survive/);
+  expect(describeLimits('', `${hostWide}, masquerade: true`)).toMatch(/set `sync.conntrackd`.*\n.*do not survive/);
 });
 
 it.each([
@@ -132,4 +133,21 @@ it.each([
   const filters = [parseIptablesFilter('iptables-legacy', [`-P INPUT ${policy}`])].filter(Boolean);
   const facts = freshFacts({ firewall: { ...freshFacts().firewall, filters } });
   expect(messagesOf(listPathWarnings({ target: { wanted }, facts }, []))).toHaveLength(count);
+});
+
+it.each([
+  ['53/udp', 'scheduler: lc', 'running UDP flows stay on their realserver until they have been idle for 5m'],
+  ['53/udp', 'persistence: 1m', 'running UDP flows stay on their realserver until they have been idle for 5m'],
+  [
+    '53/udp',
+    'realservers: [{ name: web1, weight: 2 }]',
+    'running UDP flows stay on their realserver until they have been idle for 5m',
+  ],
+  ['53/udp', 'source_nat: true', 'running UDP flows keep their source address until they have been idle for 5m'],
+  ['53/udp', 'one_packet: true, scheduler: lc', undefined],
+  ['53', 'scheduler: lc', undefined],
+])('a plan says what becomes of the UDP flows on port %s with %s', (port, keys, warning) => {
+  const service = `listen: 10.0.0.9:${port}, mode: nat`;
+  const warnings = listWarnings(service, `${service}, ${keys}`).filter((text) => text.includes('UDP'));
+  expect(warnings).toEqual(warning ? [`service app: ${warning}`] : []);
 });

@@ -110,6 +110,7 @@ realservers: { web1: { rip: 192.0.2.21, weight: 10 } }
 scripts: { app: { run: [/usr/bin/true] } }
 vrrp: { public: { vrid: 51, vips: [192.0.2.100], prefer: [lb1], track: { scripts: [app] }, notify: {}, garp: { lower_priority: {} } } }
 alerts: {}
+sync: {}
 check_defaults: {}
 services:
   dns:

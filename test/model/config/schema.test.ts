@@ -37,8 +37,9 @@ describe('the schema and full.yaml', () => {
       (key) => !key.paths.some((path) => paths.some((steps) => matchesPattern(path, steps))),
     );
     // Some keys appear in another place or form: a check's `port` is short for `connect: { port }`, check timing is set
-    // in check_defaults, and `ping` is written as a single word. `routing_key` excludes the keys for DingTalk.
-    const names = new Set([...paths.map((steps) => steps.at(-1)), 'ping', 'routing_key']);
+    // in check_defaults, and `ping` is written as a single word. `routing_key` excludes the keys for DingTalk,
+    // and `conntrackd` excludes a third director.
+    const names = new Set([...paths.map((steps) => steps.at(-1)), 'ping', 'routing_key', 'conntrackd']);
     const last = (path = ''): string | undefined => path.split('.').at(-1);
     expect(missing.filter((key) => !names.has(last(key.paths[0]))).map((key) => key.paths)).toEqual([]);
     expect(FULL).toMatch(/^ *- ping$/m);

@@ -15,6 +15,7 @@ import { runAgent } from '../../../src/agent/main.ts';
 import { FakeHost } from '../../agent/fake-host.ts';
 import { FakeClosedConnections } from '../../agent/kernel/fakes/fake-closed-connections.ts';
 import { FakeConnectionTable } from '../../agent/kernel/fakes/fake-connection-table.ts';
+import { FakeConntrack, SILENT_SYNC_NETWORK } from '../../agent/kernel/fakes/fake-conntrack.ts';
 import { FakeFirewall } from '../../agent/kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
 import { FakeServiceManager } from '../../agent/kernel/fakes/fake-service-manager.ts';
@@ -41,6 +42,8 @@ await runAgent(
     closed: new FakeClosedConnections(),
     listConnections: async () => null,
     connectionTable: new FakeConnectionTable(),
+    conntrack: new FakeConntrack(),
+    syncNetwork: SILENT_SYNC_NETWORK,
     clientTraffic: openClientTraffic(rawio),
     hasNeighbours: createNeighbourCheck(rawio),
     announcementNetwork: openAnnouncementNetwork(rawio),

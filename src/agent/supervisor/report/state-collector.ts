@@ -35,7 +35,7 @@ export class StateCollector {
   }
 
   collect(): AgentState {
-    const { activeConfig, ipvsController, overrides, vrrpClient, peerSync, checks } = this.#components;
+    const { activeConfig, ipvsController, overrides, vrrpClient, peerSync, checks, sessions } = this.#components;
     const { clock, release } = this.#options;
     const toEpochMs = this.#wallOffset.getConverter();
     const { state: table, desiredServices, standbyServices: waiting, settings } = ipvsController;
@@ -68,7 +68,7 @@ export class StateCollector {
         ...(delivered !== undefined && { delivered }),
         services: [...this.#table.build(config, desiredServices, table)],
       },
-      ...(settings.sync && { sync: settings.sync }),
+      ...(settings.sync && { sync: { ...settings.sync, unheard: sessions.syncWatch.unheard } }),
       checks: this.#checks.build({ plan: checks.prober.plan, getState, selfDrains, nowMs: clock.now(), toEpochMs }),
       ...(selfDrains.states.length > 0 && { selfDrains: [...selfDrains.states] }),
       policies: [...checks.policies.states(toEpochMs)],
@@ -91,7 +91,7 @@ export class StateCollector {
   }
 
   #collectOptional(toEpochMs: (ms: number) => number): Partial<AgentState> {
-    const { activeConfig, announcer, notifications, handOvers, temporarySysctls } = this.#components;
+    const { activeConfig, announcer, notifications, handOvers, temporarySysctls, sessions } = this.#components;
     const [{ trial, undone }, bgp, commands] = [activeConfig, announcer.state, notifications.commands.states];
     const [relays, lent, resync] = [handOvers.state, temporarySysctls.all, this.#components.resync.states];
     return {
@@ -102,6 +102,7 @@ export class StateCollector {
       ...(commands.length > 0 && { commands }),
       ...(bgp && { bgp }),
       ...(resync && { resync }),
+      ...(sessions.takeover.state && { sourceNatTakeover: sessions.takeover.state }),
     };
   }
 
@@ -148,6 +149,7 @@ export class StateCollector {
       // A moved address silences the peers, and their alarms would blame the port.
       ...(host.some((own) => hasCode(own, 'host.address_missing')) ? [] : peerSync.alarms()),
       ...toAlarms('agent.resync_failed', this.#components.resync.alarms),
+      ...toAlarms('agent.sessions_at_risk', this.#components.sessions.alarms),
       ...roles.alarms,
       ...this.#components.checks.selfDrains.alarms,
       ...keyRotation.alarms(),

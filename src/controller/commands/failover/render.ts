@@ -86,6 +86,7 @@ export function buildFailoverDocument(
 
 /** The connections of a batch are counted together. They appear in its first move, so that a sum is right. */
 function withoutCounts(result: HandOverResult): HandOverResult {
-  if (result.outcome === 'done') return { ...result, left: result.left && 0, lost: 0 };
+  if (result.outcome === 'done')
+    return { ...result, left: result.left && 0, lost: 0, ...(result.reset && { reset: 0 }) };
   return result.outcome === 'refused' ? { ...result, lost: 0 } : result;
 }

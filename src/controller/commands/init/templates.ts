@@ -18,6 +18,7 @@ export const TEMPLATES = {
   galera: { purpose: 'one writer of a MariaDB Galera cluster', example: 'galera', hostPrefix: 'db' },
   dns: { purpose: 'DNS servers, over UDP and TCP', example: 'dns', hostPrefix: 'ns' },
   'cloud-address': { purpose: "an address that a cloud provider's API moves", example: 'cloud-address' },
+  gateway: { purpose: 'two routers that masquerade a private network', example: 'gateway' },
   bgp: { purpose: 'three active directors behind a BGP router', example: 'bgp' },
 } satisfies Readonly<Record<string, Template>>;
 

@@ -218,6 +218,7 @@ function compareConnectionSync(
   const CONSEQUENCE = 'open connections will be dropped at a failover';
   if (!config.sync.enabled) return [`\`sync.enabled\` is false: ${CONSEQUENCE}`];
   if (receiveBytes === null) return [`keepalived does not sync connections (no lvs_sync_daemon): ${CONSEQUENCE}`];
+  if (config.sync.transport === 'unicast') return [`keepalived does not sync by unicast: ${CONSEQUENCE}`];
   if (config.sync.maxlen > receiveBytes)
     return [
       `\`sync.maxlen\` is ${config.sync.maxlen}, but keepalived discards sync messages over ${receiveBytes} bytes: ${CONSEQUENCE}`,

@@ -1,6 +1,7 @@
 /** Builds the complete set of files that lvsctl manages on a host. */
 
 import { LAST_RESORT_INTERFACE, LEASE_INTERFACE } from '../../../model/config/bgp.ts';
+import { SYNC_TUNNEL } from '../../../model/config/connection-sync.ts';
 import type { FirewallAcceptRule } from '../../../model/firewall/accept-chains.ts';
 import { AGENT_PATHS, renderAgentUnit, renderUnconfinedUnit, renderVrrpUnit } from './agent-units.ts';
 import {
@@ -131,7 +132,8 @@ ManageForeignRoutes=no
 function listManagedInterfaces({ placed, director }: DesiredHost): string[] {
   const tunnels = [...(placed.tunnel6 ? [IPV6_DEVICE] : []), ...(placed.gre ? [GRE_DEVICE] : [])];
   const dummies = director?.bgp ? [LEASE_INTERFACE, LAST_RESORT_INTERFACE] : [];
-  return ['tunl0', ...tunnels, ...(director?.virtualInterfaces ?? []), ...dummies];
+  const sync = director?.hasSyncTunnel ? [SYNC_TUNNEL.device] : [];
+  return ['tunl0', ...tunnels, ...(director?.virtualInterfaces ?? []), ...dummies, ...sync];
 }
 
 function renderNetworkManagerConfig(interfaces: readonly string[]): string {

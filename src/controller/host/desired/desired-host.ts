@@ -156,6 +156,8 @@ export interface DesiredDirector {
   readonly ftpHelper?: { readonly ports: readonly number[]; readonly excludedPorts: readonly number[] };
   /** Set if the agent installs source NAT rules. */
   readonly hasNatRules?: true;
+  readonly hasSyncTunnel?: true;
+  readonly runsConntrackd?: true;
   /** Absent if the topology has no `bgp` section. */
   readonly bgp?: {
     readonly vips: readonly Address[];

@@ -3,15 +3,24 @@
 import { type Family, formatEndpoint, getFamily } from '../../../model/address.ts';
 import { BFD_PORT_RANGE, LEASE_INTERFACE, listAnnouncedVips, listBgpSessions } from '../../../model/config/bgp.ts';
 import type { Config, DirectorConfig } from '../../../model/config/config.ts';
-import { listIpvsSysctls } from '../../../model/config/connection-sync.ts';
-import { keepsConntrackEntries, listUntrackedListeners } from '../../../model/config/connection-tracking.ts';
+import {
+  hasSyncTunnel,
+  listIpvsSysctls,
+  listSyncLinkPorts,
+  runsConntrackd,
+} from '../../../model/config/connection-sync.ts';
+import {
+  inheritsConntrackEntries,
+  keepsConntrackEntries,
+  listUntrackedListeners,
+} from '../../../model/config/connection-tracking.ts';
 import { listMemberships, listVirtualInterfaces } from '../../../model/config/director-interfaces.ts';
 import { acceptsTcpPort, FTP_PORT, listHelperPorts, needsConntrackRule } from '../../../model/config/ftp-helper.ts';
 import { getHmacWindowMs } from '../../../model/config/hmac-key.ts';
 import type { Listener } from '../../../model/config/listen-address-schema.ts';
 import { getServiceFamily } from '../../../model/config/listeners.ts';
 import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../../model/config/local-realservers.ts';
-import { listMasqueradedAddresses } from '../../../model/config/masquerading.ts';
+import { listMasqueradedSources } from '../../../model/config/masquerading.ts';
 import { listPeerSyncEndpoints } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
@@ -49,7 +58,8 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
   const localListeners = listPeerForwardedServices(config, director.name).flatMap(({ listen }) => listen);
   return {
     modules: [
-      ...(usesIpvs ? [...listIpvsModules(config, localListeners), ...listNatModules(config)] : []),
+      ...(usesIpvs ? listIpvsModules(config, localListeners) : []),
+      ...listNatModules(config),
       ...(virtual.length > 0 ? [{ name: 'macvlan', required: true }] : []),
       ...(config.bgp ? [{ name: 'dummy', required: true }] : []),
     ],
@@ -72,6 +82,7 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       ],
       endpoints: config.services.flatMap(({ listen }) => listen),
       ...buildNatSettings(config),
+      ...buildSyncSettings(config),
       ...buildBgpSettings(config, director),
       ...(notes.length > 0 && { notes }),
       reservedMarks: getReservedMarks(config.ipvs),
@@ -101,6 +112,13 @@ export function buildDirectorRequirements(shared: Config, director: DirectorConf
       destinationCount: countDestinations(config),
       configText: serializeAgentConfig(shared, director.name),
     },
+  };
+}
+
+function buildSyncSettings(config: Config): Pick<DesiredDirector, 'hasSyncTunnel' | 'runsConntrackd'> {
+  return {
+    ...(hasSyncTunnel(config) && { hasSyncTunnel: true }),
+    ...(runsConntrackd(config) && { runsConntrackd: true }),
   };
 }
 
@@ -191,6 +209,10 @@ function buildDirectorSysctls(config: Config, director: DirectorConfig): Record<
     'net.ipv4.conf.all.promote_secondaries': '1',
     ...(config.services.length === 0 ? {} : listIpvsSysctls(config)),
     ...(config.services.length > 0 && keepsConntrackEntries(config) && { 'net.ipv4.vs.conntrack': '1' }),
+    // An entry that a former MASTER still has would reject the sequence numbers that it has not seen.
+    ...(inheritsConntrackEntries(config) && { 'net.netfilter.nf_conntrack_tcp_be_liberal': '1' }),
+    // By default, an entry that is created while conntrackd restarts never reports its end.
+    ...(runsConntrackd(config) && { 'net.netfilter.nf_conntrack_events': '1' }),
     ...(hasBfd(config, director) && { [BFD_PORT_RANGE.key]: `${BFD_PORT_RANGE.first} ${BFD_PORT_RANGE.last}` }),
   };
 }
@@ -202,7 +224,7 @@ function listForwardedFamilies(config: Config): Family[] {
 }
 
 function listMasqueradedFamilies(config: Config): Family[] {
-  return listMasqueradedAddresses(config).map(({ rip }) => getFamily(rip));
+  return listMasqueradedSources(config).map(({ family }) => family);
 }
 
 function listNatRuleFamilies(config: Config): Family[] {
@@ -225,6 +247,19 @@ function listNatModules(config: Config): DesiredModule[] {
   return [
     ...(listHelperPorts(config.services).length > 0 ? [{ name: 'ip_vs_ftp', required: true }] : []),
     ...iptables.map((name) => ({ name, required: false })),
+    ...listSessionModules(config),
+  ];
+}
+
+function listSessionModules(config: Config): DesiredModule[] {
+  const readsConntrack = runsConntrackd(config) || config.services.some(({ sourceNat }) => sourceNat !== undefined);
+  const required = [...(readsConntrack ? ['nf_conntrack_netlink'] : []), ...(hasSyncTunnel(config) ? ['vxlan'] : [])];
+  // The modules for the agent's rules, as in listIpvsModules.
+  const optional = listSyncLinkPorts(config).length > 0 ? ['iptable_mangle', 'ip6table_mangle'] : [];
+  const listed = new Set(config.services.length > 0 ? listMarkingModules(config.services) : []);
+  return [
+    ...required.map((name) => ({ name, required: true })),
+    ...optional.filter((name) => !listed.has(name)).map((name) => ({ name, required: false })),
   ];
 }
 

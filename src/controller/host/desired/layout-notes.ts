@@ -2,21 +2,26 @@
 
 import type { Config } from '../../../model/config/config.ts';
 import { divideDirectServices } from '../../../model/config/connection-tracking.ts';
+import { listFleetingSources } from '../../../model/config/masquerading.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { listFirst } from '../../../model/repeated-lines.ts';
 
-const ONLY_NEW = 'After a failover only new connections work, because IPVS does not sync the NAT state.';
-
 export function listLayoutNotes(config: Config): string[] {
   const { services, realservers } = config;
+  const canFailOver = config.directors.length > 1;
   const notes: [subjects: readonly { readonly name: string }[], describe: (names: string) => string][] = [
     [
       services.filter(({ sourceNat }) => sourceNat !== undefined),
-      (names) => `source NAT hides the client's address from the realservers of service ${names}. ${ONLY_NEW}`,
+      (names) => `source NAT hides the client's address from the realservers of service ${names}.`,
     ],
     [
-      realservers.filter(({ masquerade }) => masquerade !== undefined),
-      (names) => `the MASTER masquerades the outbound connections of ${names}. ${ONLY_NEW}`,
+      services.filter(({ sourceNat }) => sourceNat === true && canFailOver),
+      (names) => `a failover resets the open connections of service ${names}. To keep them, give \`source_nat\` a VIP.`,
+    ],
+    [
+      canFailOver ? listFleetingSources(config) : [],
+      (names) =>
+        `a failover cuts the masqueraded connections of ${names}. To keep them, masquerade to a VIP and set \`sync.conntrackd\`.`,
     ],
     [
       realservers.filter(({ gateway, masquerade }) => gateway?.scope === 'host' && masquerade === undefined),

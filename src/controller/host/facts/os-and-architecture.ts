@@ -12,6 +12,7 @@ const PROGRAMS = [
   'nft',
   'iptables',
   'iptables-legacy-restore',
+  'conntrackd',
 ] as const;
 export type Program = (typeof PROGRAMS)[number];
 

@@ -31,11 +31,11 @@ export const STOP_AGENT: Command = {
  * names are those in agent/kernel/nftables-rules.ts, iptables-rules.ts and the *-scripts.ts files beside them.
  * iptables-legacy runs only if the table is in use, because any call would create that table.
  */
-export const REMOVE_AGENT_RULES_SCRIPT = `for table in 'inet lvs_agent' 'ip lvs_agent' 'ip6 lvs_agent' 'inet lvs_agent_block' 'inet lvs_agent_sync' 'inet lvs_agent_notrack' 'inet lvs_agent_refusal' 'inet lvs_agent_reply' 'inet lvs_agent_delay'; do
+export const REMOVE_AGENT_RULES_SCRIPT = `for table in 'inet lvs_agent' 'ip lvs_agent' 'ip6 lvs_agent' 'inet lvs_agent_block' 'inet lvs_agent_sync' 'inet lvs_agent_notrack' 'inet lvs_agent_refusal' 'inet lvs_agent_reply' 'inet lvs_agent_delay' 'inet lvs_agent_peers' 'inet lvs_agent_hold'; do
   if nft list table $table >/dev/null 2>&1; then nft delete table $table || return; fi
 done
 for family in ip ip6; do
-  for chain in LVS-AGENT LVS-AGENT-SYNC LVS-AGENT-NOTRACK LVS-AGENT-NAT LVS-AGENT-REFUSAL LVS-AGENT-REPLY LVS-AGENT-DELAY LVS-AGENT-BLOCK LVS-AGENT-DROP; do
+  for chain in LVS-AGENT LVS-AGENT-SYNC LVS-AGENT-NOTRACK LVS-AGENT-NAT LVS-AGENT-REFUSAL LVS-AGENT-REPLY LVS-AGENT-DELAY LVS-AGENT-PEERS LVS-AGENT-HOLD LVS-AGENT-BLOCK LVS-AGENT-DROP; do
     case $chain in
       LVS-AGENT | LVS-AGENT-SYNC) table=mangle hook=PREROUTING ;;
       LVS-AGENT-NOTRACK) table=raw hook=PREROUTING ;;

@@ -22,12 +22,13 @@ const PACKAGES: Readonly<Record<Installable, string>> = {
   nft: 'nftables',
   iptables: 'iptables',
   'iptables-legacy-restore': 'iptables',
+  conntrackd: 'conntrack-tools',
   'libstdc++': 'libstdc++6',
   libatomic: 'libatomic1',
 };
 
 const DISTRIBUTIONS: readonly Distribution[] = [
-  { ids: ['debian', 'ubuntu'], install: 'apt-get install', packages: { useradd: 'passwd' } },
+  { ids: ['debian', 'ubuntu'], install: 'apt-get install', packages: { useradd: 'passwd', conntrackd: 'conntrackd' } },
   {
     ids: ['rhel', 'fedora', 'centos'],
     install: 'dnf install',

@@ -61,6 +61,7 @@ function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | nul
     [uploads, 'gzip', 'unpack the agent'],
     [uploads && !facts.agent?.state, 'libstdc++', 'run the agent'],
     [uploads, 'libatomic', 'run the agent'],
+    [director?.runsConntrackd === true, 'conntrackd', 'copy the state of routed connections'],
     [director !== null && !facts.system.scriptUser, 'useradd', 'create the user for scripts'],
   ];
   return [
@@ -71,12 +72,14 @@ function listNeeds(desired: DesiredHost, facts: HostFacts, release: string | nul
 
 /** The agent writes its rules with nft or with iptables-legacy. It cannot use the nftables variant of iptables. */
 function listAgentFirewallNeeds({ director }: DesiredHost, { system, firewallSupport }: HostFacts): Need[] {
-  if (director === null || (director.listeners.length === 0 && !director.hasNatRules)) return [];
+  if (director === null || (director.listeners.length === 0 && !director.hasNatRules && !director.runsConntrackd))
+    return [];
   if (!system.missingPrograms.includes('iptables-legacy-restore')) return [];
   const purposes = [
     ...(director.listeners.some((listener) => listener.startsWith('fwm ')) ? ['mark packets'] : []),
     ...(director.hasNatRules ? ['set up NAT'] : []),
-    'block clients and keep connections in a planned failover',
+    ...(director.runsConntrackd ? ['close the port of conntrackd to other hosts'] : []),
+    ...(director.listeners.length > 0 ? ['block clients and keep connections in a planned failover'] : []),
   ];
   return [
     [firewallSupport?.absentModules.includes('nf_tables') ? 'iptables-legacy-restore' : 'nft', purposes.join(', ')],

@@ -81,9 +81,10 @@ export async function takeBaseline(
 function restartsSyncDaemons(before: Config, after: Config): boolean {
   const isSynced = before.sync.enabled && before.directors.length > 1 && before.services.length > 0;
   const describe = (config: Config): unknown[] => {
-    const { enabled, id, group, port, ttl, maxlen } = config.sync;
+    const { enabled, transport, id, group, port, ttl, maxlen } = config.sync;
     return [
       enabled,
+      transport,
       id,
       group,
       port,

@@ -15,6 +15,7 @@ import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { AgentClient } from '../../reach/agent-client/client.ts';
+import { createDirectorAgent } from '../../reach/director-agent.ts';
 import { readDirector, toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { getSystem } from '../../system.ts';
@@ -25,6 +26,7 @@ import { verifyPaths } from '../verify/path-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
 import { fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
+import { diagnoseUntracked } from './untracked-connections.ts';
 
 /** @param service - the only service whose paths are verified, or null for all services */
 export async function collectEvidence(
@@ -59,8 +61,9 @@ async function verify(config: Config, { hostSnapshots }: ClusterSnapshot, servic
         ? toDirectorView(wanted.host, read.facts.agent)
         : { director: wanted.host, silence: 'it cannot be reached' },
     );
+  const connections = new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection]));
   const paths = await verifyPaths({
-    connections: new Map(reachable.map(({ target, connection }) => [target.wanted.host, connection])),
+    connections,
     directors: views.filter(isRead).map(({ director }) => director),
     countsPastTraffic: true,
     ...(service === null ? {} : { services: [service] }),
@@ -76,7 +79,16 @@ async function verify(config: Config, { hostSnapshots }: ClusterSnapshot, servic
     }));
   };
   const current = await Promise.all(views.map(readAgain));
-  const findings = [...verifyState(config, current), ...paths, ...(views.length === 0 ? [NO_DIRECTOR] : [])];
+  const untracked = await diagnoseUntracked(config, current, (name) => {
+    const connection = connections.get(name);
+    return connection && createDirectorAgent(name, connection);
+  });
+  const findings = [
+    ...verifyState(config, current),
+    ...paths,
+    ...untracked,
+    ...(views.length === 0 ? [NO_DIRECTOR] : []),
+  ];
   return findings.filter((finding) => service === null || (finding.service ?? service) === service);
 }
 

@@ -13,6 +13,7 @@ import { listVipAssignments } from '../../../model/config/validate/address-rules
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import { listMembers } from './removed-host-records.ts';
+import { warnOfMasqueradedFlows, warnOfRunningFlows } from './udp-flow-warnings.ts';
 
 export interface TrafficWarning {
   /** The topology keys of the entry that the warning is about. */
@@ -30,7 +31,7 @@ export function listTrafficWarnings(before: Config, after: Config): TrafficWarni
       .filter((vip) => !vips.has(vip))
       .map((vip) => ({ path: [], what: `VIP ${vip} is removed: all connections to it are cut at once` })),
     ...before.services.flatMap((service) =>
-      warnOfService(service, findSuccessor, served).map((text) => ({
+      warnOfService(service, findSuccessor, served, after).map((text) => ({
         path: ['services', service.name],
         what: `service ${service.name}: ${text}`,
       })),
@@ -43,8 +44,12 @@ export function listTrafficWarnings(before: Config, after: Config): TrafficWarni
     ),
     ...listBgpWarnings(before, after),
     ...warnOfHosts(before, after),
+    ...warnOfMasqueradedFlows(before, after),
     ...warnOfReplacedMachines(before, after),
     ...warnOfKernelSettings(before, after),
+    ...(before.sync.conntrackd && !after.sync.conntrackd
+      ? [{ path: ['sync'], what: 'sync: routed connections no longer survive a failover' }]
+      : []),
   ];
 }
 
@@ -59,14 +64,24 @@ function listInstanceVips({ vips, extraVips }: InstanceConfig): InstanceConfig['
 }
 
 /** Each address and port is checked by itself, because it may move to another service. */
-function warnOfService(old: ServiceConfig, findSuccessor: SuccessorLookup, vips: ReadonlySet<Address>): string[] {
+function warnOfService(
+  old: ServiceConfig,
+  findSuccessor: SuccessorLookup,
+  vips: ReadonlySet<Address>,
+  after: Config,
+): string[] {
   const successors = Map.groupBy(old.listen.length === 0 ? [null] : old.listen, (listener) =>
     findSuccessor(old, listener),
   );
   return [...successors].flatMap(([next, listeners]) =>
     next === undefined
       ? listeners.map((listener) => warnOfClosedListener(old, listener, vips))
-      : [...warnOfForwarding(old, next), ...warnOfRealservers(old, next), ...warnOfScheduling(old, next)],
+      : [
+          ...warnOfForwarding(old, next),
+          ...warnOfRealservers(old, next),
+          ...warnOfScheduling(old, next),
+          ...warnOfRunningFlows(old, next, listeners, after),
+        ],
   );
 }
 

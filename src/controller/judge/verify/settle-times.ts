@@ -22,6 +22,7 @@ const FIXED_DELAYS_MS: Readonly<Partial<Record<FindingCode, number>>> = {
   'state.route_not_exported': 20_000,
   'state.session_down': 10_000,
   'state.bfd_down': 5_000,
+  'state.sync_unheard': PEER_DELAY_MS,
   'state.no_share': PEER_DELAY_MS,
   'state.withdrawn': PEER_DELAY_MS,
   'state.tables_differ': PEER_DELAY_MS,

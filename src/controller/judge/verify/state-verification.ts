@@ -4,6 +4,7 @@
  */
 
 import type { Config } from '../../../model/config/config.ts';
+import { SYNC_TUNNEL } from '../../../model/config/connection-sync.ts';
 import { PEER_SYNC_PORT } from '../../../model/config/peer-sync-settings.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
@@ -53,6 +54,7 @@ export function verifyState(config: Config, views: readonly DirectorView[]): Fin
       .filter(isRead)
       .flatMap(({ director, state }) => [
         ...verifyPeerSync(director, state, views),
+        ...verifySyncChannel(config, director, state, views),
         ...verifyServices(selectDirectorConfig(config, director), director, state),
         ...verifyApplications(director, state),
         ...verifyKeyReplacement(director, state),
@@ -90,6 +92,28 @@ function verifyPeerSync(director: string, { exchange, at }: AgentState, views: r
       `${director} receives no peer sync messages (UDP port ${PEER_SYNC_PORT}) from ${peer.director} at ${peer.address}`,
       [hint],
     );
+  });
+}
+
+/** Directors with different configurations can use different channels, as they do during an apply. */
+function verifySyncChannel(
+  { sync }: Config,
+  director: string,
+  state: AgentState,
+  views: readonly DirectorView[],
+): Finding[] {
+  const peers = state.sync?.unheard?.filter((peer) => findReadState(views, peer)?.config.hash === state.config.hash);
+  const [way, hint] =
+    state.sync?.interface === SYNC_TUNNEL.device
+      ? ['unicast', `allow UDP port ${SYNC_TUNNEL.port} between the directors, in the network and in their firewalls`]
+      : [
+          `multicast to ${sync.group} on ${state.sync?.interface}`,
+          `if the network drops multicast, set \`sync.transport: unicast\` in the topology; otherwise allow UDP port ${sync.port} in the firewall of ${director}`,
+        ];
+  return (peers ?? []).map((peer) => {
+    const message = `${director} receives no connection sync messages from ${peer} (${way}), so a failover can lose open connections`;
+    // A warning is printed without its hints.
+    return createFinding('state.sync_unheard', { director, peer }, `${message}; ${hint}`);
   });
 }
 

@@ -3,6 +3,7 @@
  * whatever the host had before. VIPs are removed before the ARP sysctls are restored, so that a realserver never
  * answers ARP for a VIP.
  */
+
 import {
   ACCEPT_ROUTE_PROTOCOL,
   INTERFACE_ALIAS,
@@ -10,6 +11,7 @@ import {
   LEASE_INTERFACE,
 } from '../../../model/config/bgp.ts';
 import type { Config } from '../../../model/config/config.ts';
+import { SYNC_TUNNEL } from '../../../model/config/connection-sync.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import { ROUTE_TRIAL_FILE } from '../../host/desired/default-route-script.ts';
 import { MANAGED_PATHS } from '../../host/desired/managed-file.ts';
@@ -103,6 +105,10 @@ async function stopAgent(run: Run, host: HostRun, topology?: Config): Promise<bo
   return runSteps(run, host, [
     ...shutdownSteps,
     { name: 'agent stopped', commands: [STOP_AGENT] },
+    {
+      name: 'sync tunnel',
+      text: `[ ! -e /sys/class/net/${SYNC_TUNNEL.device} ] || ip link delete ${SYNC_TUNNEL.device}`,
+    },
     { name: 'agent rules', text: REMOVE_AGENT_RULES_SCRIPT },
     { name: 'announcements', text: REMOVE_ANNOUNCEMENTS_SCRIPT },
     ...(textfile === null ? [] : [{ name: 'metrics file', commands: [{ kind: 'remove', path: textfile } as const] }]),

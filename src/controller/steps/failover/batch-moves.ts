@@ -25,6 +25,7 @@ export function batchMoves(moves: readonly FailoverMove[]): readonly FailoverMov
 function combine(parts: readonly FailoverMove[]): readonly FailoverMove[] {
   const [first] = parts;
   if (first === undefined || parts.length === 1) return parts;
+  const resetServices = [...new Set(parts.flatMap((part) => part.resetServices ?? []))];
   const caveats = [...new Set(parts.flatMap((part) => part.caveats ?? []))];
   return [
     {
@@ -32,6 +33,9 @@ function combine(parts: readonly FailoverMove[]): readonly FailoverMove[] {
       instances: parts.flatMap(({ instances }) => instances),
       relayed: parts.flatMap(({ relayed }) => relayed),
       translated: parts.flatMap(({ translated }) => translated),
+      ...(resetServices.length > 0 && { resetServices }),
+      ...(parts.some((part) => part.restoresSourceNat) && { restoresSourceNat: true }),
+      ...(parts.some((part) => part.hasPersistence) && { hasPersistence: true }),
       ...(caveats.length > 0 && { caveats }),
       parts,
     },

@@ -19,9 +19,17 @@ export interface FailoverMove {
   readonly relayed: readonly Endpoint[];
   /**
    * The VIPs and ports of the affected NAT services and services on an external mark. Their connections survive the
-   * hand-over only if IPVS has synced them to the new MASTER. Services with source NAT are in neither list.
+   * hand-over only if IPVS has synced them to the new MASTER. Services whose source NAT connections are lost anyway are in
+   * neither list.
    */
   readonly translated: readonly Endpoint[];
+  /** The affected services with `source_nat: true`, whose TCP connections the new MASTER resets. */
+  readonly resetServices?: readonly string[];
+  /** Set if the new MASTER restores source NAT connections. */
+  readonly restoresSourceNat?: true;
+  /** Set if the persistence templates or conntrackd's entries must be up to date first. */
+  readonly hasPersistence?: true;
+  readonly hasConntrackd?: true;
   /** One message for each kind of connection that the hand-over cannot keep or cannot count. */
   readonly caveats?: readonly string[];
   /** Set for a batch (batch-moves.ts): the move of each instance or sync group in it. */

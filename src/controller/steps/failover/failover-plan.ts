@@ -1,18 +1,16 @@
 /** Plans a failover: which VRRP instances move between which directors, or why the failover is refused. Does no I/O. */
 
 import type { Config } from '../../../model/config/config.ts';
-import { canRelayConnections } from '../../../model/config/listeners.ts';
 import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { Finding } from '../../../model/finding.ts';
 import type { AgentState, InstanceState } from '../../../model/status/agent-state.ts';
 import { type DirectorView, isRead, isUnread } from '../../../model/status/director-view.ts';
 import { AGENT_HOLD_OWNER } from '../../../model/status/master-role-blocked-alarm.ts';
-import type { Endpoint } from '../../host/facts/established-connections.ts';
 import { formatInstanceNames } from '../../judge/verify/path-finding.ts';
 import { type Verification, verifyState } from '../../judge/verify/state-verification.ts';
 import { findTargetObjections } from '../../judge/verify/target-objections.ts';
 import { batchMoves } from './batch-moves.ts';
-import { listConnectionCaveats } from './connection-caveats.ts';
+import { classifyConnections } from './connection-caveats.ts';
 import type { FailoverMove } from './failover-move.ts';
 
 export interface FailoverRequest {
@@ -187,7 +185,7 @@ function planGroup(
     from,
     to: target,
     others: [...states.keys()].filter((name) => name !== from && name !== target && canBecomeMaster(group, name)),
-    ...classifyListeners(config, group),
+    ...classifyConnections(config, group),
   };
 }
 
@@ -282,21 +280,6 @@ function findTakeoverBlocker(
   if (found === undefined) return 'its agent does not report this instance';
   if (found.state !== 'BACKUP') return `its state is ${found.state} (${found.cause})`;
   return found.waitingFor === null ? null : `it is waiting for ${found.waitingFor}`;
-}
-
-function classifyListeners(
-  config: Config,
-  group: InstanceGroup,
-): Pick<FailoverMove, 'relayed' | 'translated' | 'caveats'> {
-  const vips = new Set(group.flatMap(({ vips, extraVips }) => [...vips, ...extraVips]).map(({ address }) => address));
-  const listEndpoints = (isRelayed: boolean): Endpoint[] =>
-    config.services
-      .filter((service) => service.sourceNat === undefined && canRelayConnections(service) === isRelayed)
-      .flatMap(({ listen }) => listen)
-      .filter(({ protocol, address }) => protocol === 'tcp' && vips.has(address))
-      .map(({ address, port, lastPort }) => ({ address, port, ...(lastPort !== undefined && { lastPort }) }));
-  const caveats = listConnectionCaveats(config, vips);
-  return { relayed: listEndpoints(true), translated: listEndpoints(false), ...(caveats.length > 0 && { caveats }) };
 }
 
 function getPriority(states: ReadonlyMap<string, AgentState>, director: string, name = ''): number {

@@ -17,6 +17,7 @@ import {
   updateHandOverProgress,
 } from '../../../model/status/planned-failover-progress.ts';
 import { isUnderWay } from '../../../model/status/resync.ts';
+import { UNTRACKED_HINT } from '../../judge/diagnose/untracked-connections.ts';
 import { formatInstanceNames } from '../../judge/verify/path-finding.ts';
 import type { DirectorAgent } from '../../reach/director-agent.ts';
 import { HostError, toHostFailure } from '../../reach/host-failure.ts';
@@ -27,6 +28,13 @@ import { listParts } from './batch-moves.ts';
 import type { FailoverMove } from './failover-move.ts';
 import { type Counts, type HandOverResult, toResyncOutcome } from './hand-over-result.ts';
 import type { TakeoverVerdict } from './judge-takeover.ts';
+import {
+  countDoomedConnections,
+  requestTemplates,
+  type SessionStep,
+  waitForConntrackd,
+  waitForSourceNat,
+} from './session-state.ts';
 import { createUnsyncedCounter, type UnsyncedCount } from './unsynced-connections.ts';
 
 /**
@@ -95,32 +103,61 @@ export interface HandOverOptions {
  */
 export async function handOver(options: HandOverOptions): Promise<HandOverResult> {
   const { move, mayLose, waitMs, resyncWaitMs = waitMs, stopping } = options;
+  if (resyncWaitMs > 0) await requestTemplates(toStep(options));
   const before = await waitForResync(options, resyncWaitMs);
   if (before.some(isUnderWay) && stopping()) return toFailedResult(`interrupted, so ${move.from} stays MASTER`);
-  const lost = move.translated.length === 0 ? ALL_SYNCED : await waitForConnectionSync(options);
-  const toCounts = (left?: UnsyncedCount): Counts => ({
-    lost: lost.count,
-    ...((lost.isEstimate || left?.isEstimate) && { estimated: true }),
-  });
-  if (lost.count > 0 && !(await mayLose(lost.count, lost.isEstimate))) return { outcome: 'refused', ...toCounts() };
+  const lost = await countLosses(options);
+  if (lost.count > 0 && !(await mayLose(lost.count, lost.isEstimate))) return { outcome: 'refused', ...toCounts(lost) };
   const held = new Set(move.others);
   try {
     await holdOtherBackups(options, held);
-    const transfer = await transferRole(options);
-    if (transfer.outcome === 'failed') return transfer;
-    const { problems = [], warnings = [] } = (await options.test?.()) ?? {};
-    if (problems.length > 0) return { ...toFailedResult(problems.join('; ')), isUnfit: true };
-    const { left, after } = waitMs > 0 ? await finishHandOver(options, resyncWaitMs) : { after: [] };
-    const done = {
-      outcome: 'done',
-      seconds: transfer.seconds,
-      ...toResyncOutcome(move, before, after, warnings),
-    } as const;
-    if (left?.isUnknown) return { ...done, left: null, ...toCounts(), uncounted: true };
-    return { ...done, left: left?.count ?? null, ...toCounts(left) };
+    return await moveRole(options, before, lost);
   } finally {
     await releaseHolds(options, held);
   }
+}
+
+async function moveRole(
+  options: HandOverOptions,
+  before: readonly ResyncState[],
+  lost: UnsyncedCount,
+): Promise<HandOverResult> {
+  const { move, waitMs, resyncWaitMs = waitMs } = options;
+  const doomed = await countDoomedConnections(toStep(options));
+  const transfer = await transferRole(options);
+  if (transfer.outcome === 'failed') return transfer;
+  const { problems = [], warnings = [] } = (await options.test?.()) ?? {};
+  if (problems.length > 0) return { ...toFailedResult(problems.join('; ')), isUnfit: true };
+  const { left, after } = waitMs > 0 ? await finishHandOver(options, resyncWaitMs) : { after: [] };
+  const outcomes = [doomed, ...(waitMs > 0 ? [await waitForSourceNat(toStep(options), waitMs)] : [])];
+  const reset = outcomes.reduce((sum, own) => sum + own.reset, 0);
+  const done = {
+    outcome: 'done',
+    seconds: transfer.seconds,
+    ...(reset > 0 && { reset }),
+    ...toResyncOutcome(move, before, after, [...warnings, ...outcomes.flatMap(({ caveats }) => caveats)]),
+  } as const;
+  if (left?.isUnknown) return { ...done, left: null, ...toCounts(lost), uncounted: true };
+  return { ...done, left: left?.count ?? null, ...toCounts(lost, left) };
+}
+
+function toCounts(lost: UnsyncedCount, left?: UnsyncedCount): Counts {
+  return { lost: lost.count, ...((lost.isEstimate || left?.isEstimate) && { estimated: true }) };
+}
+
+function toStep({ move, directors, doing, time = SYSTEM_POLL_CLOCK }: HandOverOptions): SessionStep {
+  return { move, doing, time, old: getAgent(directors, move.from), successor: getAgent(directors, move.to) };
+}
+
+/** Counts the connections that no relay can save, and that the next MASTER does not learn in time. */
+async function countLosses(options: HandOverOptions): Promise<UnsyncedCount> {
+  const { translated, hasConntrackd } = options.move;
+  const nat = translated.length === 0 ? ALL_SYNCED : await waitForConnectionSync(options);
+  if (!hasConntrackd) return nat;
+  const routed = await waitForConntrackd(toStep(options));
+  if (routed.count > 0)
+    options.warn(`conntrackd has not copied all connections to ${options.move.to}: ${UNTRACKED_HINT}`);
+  return { count: nat.count + routed.count, isEstimate: nat.isEstimate || (routed.count > 0 && routed.isEstimate) };
 }
 
 /** @returns the next MASTER's resync from the old one, unless it is complete */
@@ -156,8 +193,7 @@ async function finishHandOver(
  * @returns the connections that are still not synced
  */
 function waitForConnectionSync(options: HandOverOptions): Promise<UnsyncedCount> {
-  const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
-  const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
+  const { move, old, successor, doing, time } = toStep(options);
   return pollUntil({
     time,
     intervalMs: SYNC_POLL_MS,
@@ -212,8 +248,7 @@ type TransferResult =
   { readonly outcome: 'taken'; readonly seconds: number } | Extract<HandOverResult, { outcome: 'failed' }>;
 
 async function transferRole(options: HandOverOptions): Promise<TransferResult> {
-  const { move, directors, doing, time = SYSTEM_POLL_CLOCK } = options;
-  const [old, successor] = [getAgent(directors, move.from), getAgent(directors, move.to)];
+  const { move, old, successor, doing, time } = toStep(options);
   // The first member of a sync group takes the others with it.
   const leaders = listParts(move).flatMap(({ instances }) => instances.slice(0, 1));
   doing(move.from, `handing ${formatInstanceNames(move.instances)} over to ${move.to}`);

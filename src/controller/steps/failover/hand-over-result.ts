@@ -8,6 +8,8 @@ import type { FailoverMove } from './failover-move.ts';
 
 export interface Counts {
   readonly lost: number;
+  /** The source NAT connections that could not continue. Absent if there was none. */
+  readonly reset?: number;
   /** Set if `lost` or `left` comes from the kernel's counters, because the connections could not be listed. */
   readonly estimated?: true;
   /** Set if `left` is null although lvsctl waited, because the counters were useless too. */

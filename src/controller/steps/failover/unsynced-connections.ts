@@ -83,7 +83,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, value) => total + value, 0);
 }
 
-function isSmall({ ipvs }: AgentState): boolean {
+export function isSmall({ ipvs }: AgentState): boolean {
   const destinations = ipvs.services.flatMap((service) => service.destinations);
   return destinations.reduce((sum, { active, inactive }) => sum + active + inactive, 0) <= MAX_LISTED_ENTRIES;
 }

@@ -308,8 +308,11 @@ export const TOPOLOGY_KEYWORDS = section(topology, '', {
     port: 'port',
     ttl: 'ttl',
     group: 'group',
+    transport: lacking('keepalived syncs connections only by multicast'),
+    conntrackd: lacking('not exported; configure and start conntrackd yourself'),
     ...none('enabled', 'unmanaged_peers', 'threshold'),
   }),
+  masquerade: lacking('not exported; add masquerading rules to the firewall of the directors'),
   ipvs: section(ipvs, '', {
     timeouts: section(timeouts, 'lvs_timeouts', { tcp: 'tcp', tcp_fin: 'tcpfin', udp: 'udp' }),
     on_start: 'lvs_flush=flush',

@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import { type Address, addressToBytes, getFamily, getHostPrefix, parseAddress } from '../../address.ts';
+import { formatClientNetwork, isCanonicalNetwork, parseClientNetwork } from '../client-network.ts';
 import { addressSchema, nameSchema, portSchema, integer as storedInteger } from '../field-schemas.ts';
 import type { Listener, Protocol } from '../listen-address-schema.ts';
 import { type ValueParser, withSchema } from './combinators.ts';
@@ -41,6 +42,26 @@ export const sourceAddress = withSchema(
     (raw) => readBoolean(raw) ?? parseAddress(raw.source),
   ),
   z.union([z.literal(true), addressSchema]),
+);
+
+export const translatedSource = withSchema(
+  scalar<true | Address>(
+    'true or an IP address',
+    { type: ['boolean', 'string'] },
+    (raw) => readBoolean(raw) || parseAddress(raw.source),
+  ),
+  z.union([z.literal(true), addressSchema]),
+);
+
+export const network: ValueParser<string> = withSchema(
+  scalar<string>('a network such as 10.0.0.0/24', { type: 'string' }, ({ source }) => {
+    const value = parseClientNetwork(source);
+    if (value === undefined) return undefined;
+    const text = formatClientNetwork(value);
+    const isFirst = parseAddress(source.split('/')[0] ?? '') === value.address;
+    return isFirst ? text : { because: `is the address of a host; its network is ${text}` };
+  }),
+  z.string().check(z.refine(isCanonicalNetwork)),
 );
 
 /**

@@ -45,6 +45,8 @@ const DEFAULT_SYNC_GROUPS: Readonly<Record<Family, Address>> = { 4: '224.0.0.81'
  * the kernel sends IPv4 multicast only from an interface that has an IPv4 address (ip_vs_sync.c, bind_mcastif_addr).
  */
 function selectSyncFamily({ sync, directors }: RawTopology): Family {
+  // The tunnel has an IPv4 address, whatever carries it.
+  if (sync.transport === 'unicast') return 4;
   const dips = directors.flatMap(([, { dip }]) => {
     const found = dip.find(([name]) => name === sync.interface) ?? dip.at(-1);
     return found?.[1] ?? [];

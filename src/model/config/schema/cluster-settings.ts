@@ -1,9 +1,9 @@
-/** Schema of the cluster-wide sections `sync`, `ipvs`, `dns` and `metrics`. */
+/** Schema of the cluster-wide sections `sync`, `masquerade`, `ipvs`, `dns` and `metrics`. */
 import { integer as storedInteger, unchecked } from '../field-schemas.ts';
 import { list, named, type ValueParser } from '../parser/combinators.ts';
 
-import { defaulted, optional } from '../parser/keys.ts';
-import { address, interfaceName, markRange, port } from '../parser/network-values.ts';
+import { defaulted, optional, required } from '../parser/keys.ts';
+import { address, interfaceName, markRange, network, port, translatedSource } from '../parser/network-values.ts';
 import { asStored, record } from '../parser/record.ts';
 import { duration, flag, integer, oneOf, text, textOrNumber } from '../parser/scalars.ts';
 
@@ -43,6 +43,20 @@ export const sync = record('connection sync settings', {
     'By default only the directors of the topology sync connections, because sync messages are not authenticated.',
     'true',
   ).storedIfSet('unmanagedPeers'),
+  transport: defaulted(
+    oneOf('multicast', 'unicast'),
+    'multicast',
+    'How connection sync messages reach the other directors. With `unicast`, they travel in a VXLAN tunnel on UDP port 8113, between the `dip` addresses of the sync interface. Use it in clouds, and between directors on different networks.',
+    'The default is multicast, because keepalived and ipvsadm use it.',
+    'unicast',
+  ).storedIfSet('transport'),
+  conntrackd: defaulted(
+    flag,
+    'false',
+    'Whether the agents of two directors run conntrackd, which copies the connection tracking table to the BACKUP. Routed and masqueraded connections then survive a failover. It uses UDP port 3780 on the sync interface.',
+    'It is off by default, because the connections of services do not need it.',
+    'true',
+  ).storedIfSet('conntrackd'),
   interface: optional(
     interfaceName,
     "the last interface listed under each director's `dip`",
@@ -90,6 +104,19 @@ export const sync = record('connection sync settings', {
     '224.0.0.82',
     "224.0.0.81 is the kernel's default group. If the sync interface has only IPv6 addresses, an IPv6 group is used, because the interface needs an address in the same family as the group.",
   ),
+});
+
+export const masqueradedNetworks = record('{ from, to }', {
+  from: required(
+    list(network, 1),
+    'The networks whose outbound connections are masqueraded. Traffic between masqueraded networks keeps its addresses.',
+    '[10.0.0.0/24]',
+  ).storedAs('from'),
+  to: required(
+    translatedSource,
+    "The new source address: a VIP, or `true` for the director's address on the outgoing interface. Connections survive a failover only with a VIP and `sync.conntrackd`.",
+    '192.0.2.100',
+  ).storedAs('to'),
 });
 
 /**

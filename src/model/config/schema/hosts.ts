@@ -151,7 +151,7 @@ export const realserver = record('a realserver', {
   masquerade: defaulted(
     sourceAddress,
     'false',
-    "Whether the directors translate the source address of the connections that this realserver opens through them. With `true`, the new source is the director's address on the outgoing interface. You can also give a VIP. These connections do not survive a failover.",
+    "Whether the directors translate the source address of the connections that this realserver opens through them. With `true`, the new source is the director's address on the outgoing interface. You can also give a VIP. These connections survive a failover only with a VIP and `sync.conntrackd`.",
     'Masquerading is off by default, because it gives the realserver access to other networks.',
     'true',
   ).storedIfSet('masquerade'),

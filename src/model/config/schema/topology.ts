@@ -10,7 +10,7 @@ import { asStored, record } from '../parser/record.ts';
 import { flag, name, oneOf, text } from '../parser/scalars.ts';
 import { alerts } from './alerts.ts';
 import { bgp } from './bgp.ts';
-import { dns, ipvs, metrics, sync } from './cluster-settings.ts';
+import { dns, ipvs, masqueradedNetworks, metrics, sync } from './cluster-settings.ts';
 import { director, groups, realserver, sshDefaults } from './hosts.ts';
 import { EXTENSION_KEY, includeField } from './include.ts';
 import { selfDrain } from './self-drain.ts';
@@ -103,6 +103,13 @@ export const topology = record(
       'By default connection sync is enabled, with settings that let even idle connections survive a failover.',
       '{ interface: eth1 }',
     ),
+    masquerade: defaulted(
+      list(asStored(masqueradedNetworks)),
+      '[]',
+      'Networks that use the directors as their gateway. The MASTER forwards their outbound connections, and translates the source address.',
+      'The list is empty by default, because directors are usually not routers.',
+      '{ from: 10.0.0.0/24, to: 192.0.2.100 }',
+    ).storedIfSet('masquerade'),
     ipvs: defaulted(
       ipvs,
       '{}',

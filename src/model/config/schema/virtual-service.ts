@@ -179,7 +179,7 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
   source_nat: defaulted(
     sourceAddress,
     'false',
-    "Whether the director also translates the client's address in NAT mode (full NAT). The realservers then reply to the director and need no `gateway`. With `true`, the new source is the director's address on the outgoing interface. You can also give a VIP. The realservers do not see the client's address, and open connections do not survive a failover.",
+    "Whether the director also translates the client's address in NAT mode (full NAT). The realservers then reply to the director and need no `gateway`. With `true`, the new source is the director's address on the outgoing interface. Give a VIP instead, so that open connections survive a failover. The realservers do not see the client's address.",
     "Source NAT is off by default, because it hides the client's address from the realservers.",
     'true',
   ).storedIfSet('sourceNat'),

@@ -1,5 +1,7 @@
 /** Validation rules for NAT. Replies must return through the director that translated the request. */
+
 import { type Address, getFamily, isInNetwork, parseAddress } from '../../address.ts';
+import { parseClientNetwork } from '../client-network.ts';
 import type { Config, RealserverConfig } from '../config.ts';
 import { getServiceFamily } from '../listeners.ts';
 import type { ServiceConfig } from '../virtual-service.ts';
@@ -170,6 +172,43 @@ function findMasqueradeProblem(
   };
 }
 
+function checkMasqueradedNetworks({ config, report }: RuleContext): void {
+  const assignments = mapVipAssignments(config);
+  const seen = new Set<string>();
+  for (const [index, { from, to }] of (config.masquerade ?? []).entries())
+    for (const text of from) {
+      if (seen.has(text))
+        report(['masquerade', index, 'from'], `${text} is listed twice`, { expected: 'each network once' });
+      seen.add(text);
+      const problem = to === true ? undefined : findNetworkProblem(config, assignments, text, to);
+      if (problem !== undefined)
+        report(['masquerade', index, 'to'], `replies go to ${to}, ${problem.reason}`, { expected: problem.expected });
+    }
+}
+
+/** The VIPs within a masqueraded network are its gateways. */
+function findNetworkProblem(
+  config: Config,
+  assignments: ReadonlyMap<Address, VipAssignment>,
+  text: string,
+  source: Address,
+): { readonly reason: string; readonly expected: string } | undefined {
+  const [network, outside] = [parseClientNetwork(text), assignments.get(source)];
+  if (network === undefined || getFamily(network.address) !== getFamily(source))
+    return { reason: `which is not in the address family of ${text}`, expected: TRUE_OR_VIP };
+  if (outside === undefined) return findForeignSource(config, assignments, source);
+  const gateways = [...assignments].filter(
+    ([address]) => address !== source && isInNetwork(address, network.address, network.prefixLength),
+  );
+  const [first] = gateways;
+  if (first === undefined || gateways.some(([via, inside]) => staysOnSameDirector(config, outside, inside, via)))
+    return undefined;
+  return {
+    reason: `which does not fail over together with the gateway ${first[0]}`,
+    expected: 'a VIP in the VRRP instance or sync group of the gateway',
+  };
+}
+
 function mapVipAssignments(config: Config): ReadonlyMap<Address, VipAssignment> {
   return new Map(listVipAssignments(config).map((assignment) => [assignment.vip.address, assignment]));
 }
@@ -270,6 +309,11 @@ export const NAT_RULES: readonly Rule[] = [
     requires: ['services', 'groups', 'directors', 'vrrp', 'sync_groups', 'external_vips'],
     requiresValidNames: true,
     check: checkMasquerading,
+  },
+  {
+    requires: ['masquerade', 'directors', 'vrrp', 'sync_groups', 'external_vips'],
+    requiresValidNames: true,
+    check: checkMasqueradedNetworks,
   },
   { requires: [], check: checkConntrackSysctl },
   { requires: [], check: checkNatSorryServer },

@@ -22,6 +22,13 @@ export class FakeClosedConnections implements ClosedConnections {
     this.selections.push(select);
   }
 
+  /** The entries that have been deleted on all directors. */
+  readonly ended = [];
+
+  async end(entries) {
+    this.ended.push(...entries);
+  }
+
   async prepareReset(select) {
     return () => void this.resets.push(select);
   }

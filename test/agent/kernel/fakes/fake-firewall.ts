@@ -1,5 +1,5 @@
 /** A fake {@link Firewall} that keeps the rules in memory. */
-import { areSameRules, type Firewall, type MarkRule, type SyncChannel } from '../../../../src/agent/kernel/firewall.ts';
+import { areSameRules, type Firewall, type MarkRule } from '../../../../src/agent/kernel/firewall.ts';
 import type { KernelError } from '../../../../src/agent/kernel/kernel-error.ts';
 import type { BlockRules } from '../../../../src/agent/wire/block.ts';
 import type { SourceNatRule } from '../../../../src/agent/wire/source-nat-rule.ts';
@@ -24,38 +24,29 @@ export class FakeFirewall implements Firewall {
     count: async (rules) => rules.length,
   };
 
-  syncChannels: readonly SyncChannel[] = [];
+  syncChannels = [];
+  untrackedListeners = [];
+  guardRules = [];
+  peerRules = [];
+  holdRules = [];
 
-  readonly syncEchoes: Firewall['syncEchoes'] = {
-    apply: async (channels) => {
-      if (this.failure === undefined) this.syncChannels = channels;
-      return this.failure;
-    },
-    list: async () => this.syncChannels.map((channel) => JSON.stringify(channel)),
-    count: async (channels) => channels.length,
-  };
+  readonly syncEchoes = this.#createGroup('syncChannels');
+  readonly untracked = this.#createGroup('untrackedListeners');
+  readonly guard = this.#createGroup('guardRules');
+  readonly peers = this.#createGroup('peerRules');
+  readonly heldReplies = this.#createGroup('holdRules');
+  readonly sourceNat = this.#createGroup('natRules');
 
-  untrackedListeners: readonly unknown[] = [];
-
-  readonly untracked: Firewall['untracked'] = {
-    apply: async (listeners) => {
-      if (this.failure === undefined) this.untrackedListeners = listeners;
-      return this.failure;
-    },
-    list: async () => this.untrackedListeners.map((listener) => JSON.stringify(listener)),
-    count: async (listeners) => listeners.length,
-  };
-
-  guardRules: readonly unknown[] = [];
-
-  readonly guard: Firewall['guard'] = {
-    apply: async (rules) => {
-      if (this.failure === undefined) this.guardRules = rules;
-      return this.failure;
-    },
-    list: async () => this.guardRules.map((rule) => JSON.stringify(rule)),
-    count: async (rules) => rules.length,
-  };
+  #createGroup(field) {
+    return {
+      apply: async (rules) => {
+        if (this.failure === undefined) this[field] = rules;
+        return this.failure;
+      },
+      list: async () => this[field].map((rule) => JSON.stringify(rule)),
+      count: async (rules) => rules.length,
+    };
+  }
 
   #onDeletion = () => {};
 
@@ -82,15 +73,6 @@ export class FakeFirewall implements Firewall {
     if (this.failure === undefined) this.rules = rules;
     return this.failure;
   }
-
-  readonly sourceNat: Firewall['sourceNat'] = {
-    apply: async (rules) => {
-      if (this.failure === undefined) this.natRules = rules;
-      return this.failure;
-    },
-    list: async () => this.natRules.map((rule) => JSON.stringify(rule)),
-    count: async (rules) => rules.length,
-  };
 
   async read(): Promise<readonly MarkRule[]> {
     return this.rules;

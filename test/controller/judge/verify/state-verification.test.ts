@@ -27,6 +27,16 @@ describe('the state verification', () => {
     expect(codes([view('lb1'), view('lb2')])).toEqual([]);
   });
 
+  it.each([
+    ['eth1', /lb2 receives no connection sync messages from lb1 .*`sync\.transport: unicast`/],
+    ['lvs-sync', /\(unicast\).*allow UDP port 8113/],
+  ])('finds sync messages that do not arrive on %s, unless the configurations differ', (device, message) => {
+    const sync = { interface: device, id: 51, sends: true, hears: true, unheard: ['lb1'] };
+    expect(messages([view('lb1'), view('lb2', { state: { sync } })])).toMatch(message);
+    const config = { ...view('lb2').state.config, hash: 'other' };
+    expect(codes([view('lb1'), view('lb2', { state: { sync, config } })])).toEqual([]);
+  });
+
   it('finds two MASTERs, but not during a hand-over', () => {
     const second = view('lb2', { instance: { state: 'MASTER' } });
     expect(codes([view('lb1'), second])).toEqual(['state.multiple_masters']);

@@ -24,6 +24,9 @@ class FakeAgent implements DirectorAgent {
   /** The state of the resync. undefined stands for an older agent. */
   resync = undefined;
   onPost: (path: string) => void = () => {};
+  routed = [];
+  /** One state of the source NAT takeover per call. The last one repeats. */
+  takeovers = [];
 
   constructor(name: string, log: string[], instance: Partial<InstanceState>) {
     this.name = name;
@@ -40,10 +43,27 @@ class FakeAgent implements DirectorAgent {
       inactive: 0,
       rates: { connections: this.rate },
     }));
-    const services = ['10.77.1.100', '10.77.1.102'].map((address) => ({ address, port: 80, mark: null, destinations }));
+    const services = ['10.77.1.100', '10.77.1.102'].map((address) => ({
+      name: address,
+      address,
+      port: 80,
+      mark: null,
+      destinations,
+    }));
     const ipvs = { ...agentState().ipvs, inSync: this.inSync, services };
     const resync = this.resync && [{ director: 'lb1', state: this.resync, problem: 'why', copied: 0, size: 0 }];
-    return agentState({ director: this.name, vrrp: { ...agentState().vrrp, instances }, ipvs, resync });
+    const [sourceNatTakeover] = this.takeovers.length > 1 ? this.takeovers.splice(0, 1) : this.takeovers;
+    return agentState({
+      director: this.name,
+      vrrp: { ...agentState().vrrp, instances },
+      ipvs,
+      resync,
+      sourceNatTakeover,
+    });
+  }
+
+  async tracked(keys) {
+    return { total: this.routed.length, keys: this.routed.filter((key) => keys?.includes(key) ?? true) };
   }
 
   async post(path: string, body: object): Promise<void> {
@@ -399,5 +419,50 @@ describe('NAT hand-over', () => {
     expect(log).toEqual([]);
     expect(await run(NAT, { mayLose })).toMatchObject({ outcome: 'done', lost: 2 });
     expect(asked).toEqual([2, 2]);
+  });
+});
+
+describe('the state that connection sync leaves out', () => {
+  const PLAIN = { ...NAT, translated: [] };
+
+  it('counts the source NAT connections that are reset, after the new MASTER has finished', async () => {
+    const { lb1, lb2, run } = cluster();
+    lb1.counters = [[5, 2]];
+    lb2.takeovers = [
+      ...Array(9).fill({ isRunning: true, lost: 0, problem: null }),
+      { isRunning: false, lost: 1, problem: null },
+    ];
+    expect(await run({ ...PLAIN, resetServices: ['10.77.1.102'], restoresSourceNat: true })).toMatchObject({
+      reset: 8,
+      caveats: [
+        expect.stringMatching(/reset 7 connections of service .* a VIP/),
+        expect.stringMatching(/lb2 has reset 1 connection /),
+      ],
+    });
+  });
+
+  it('warns if the new MASTER cannot restore source NAT', async () => {
+    const { caveats } = await cluster().run({ ...PLAIN, restoresSourceNat: true });
+    expect(caveats).toEqual(['source NAT connections can hang on lb2: its agent is older than 0.36.0']);
+  });
+
+  it('asks for the templates of persistent clients first', async () => {
+    const { lb2, log, run } = cluster();
+    lb2.resync = 'complete';
+    await run({ ...PLAIN, hasPersistence: true });
+    expect(log.slice(0, 2)).toEqual(['lb2 /v1/resync', 'lb1 /v1/yield']);
+  });
+
+  it('is refused until conntrackd has copied the routed connections', async () => {
+    const { lb1, lb2, log, run, soon } = cluster();
+    const [move, warnings] = [{ ...PLAIN, hasConntrackd: true }, []];
+    [lb1.routed, lb2.routed] = [
+      ['a', 'b', 'c'],
+      ['a', 'x'],
+    ];
+    expect(await run(move, { warn: (text) => warnings.push(text) })).toEqual({ outcome: 'refused', lost: 2 });
+    expect([log, warnings]).toEqual([['lb1 /v1/resync'], [expect.stringContaining('UDP port 3780')]]);
+    soon(() => lb2.routed.push('b', 'c'));
+    expect(await run(move)).toMatchObject({ outcome: 'done', lost: 0 });
   });
 });

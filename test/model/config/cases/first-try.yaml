@@ -206,7 +206,7 @@ directors:
 realservers:
   web1: { rip: 192.0.2.21 }
 group: {}
-#! 6:1: group: unknown key 'group' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'groups'?)
+#! 6:1: group: unknown key 'group' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'groups'?)
 --- # the example of a shape is shown once
 cluster: c
 directors:

@@ -25,9 +25,9 @@ directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
 relservers: { web1: { rip: 10.0.0.2 } }
 vrpp: { public: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, realservers: [web1] } }
-#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'directors'?)
-#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'realservers'?)
-#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'vrrp'?)
+#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'directors'?)
+#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'realservers'?)
+#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'vrrp'?)
 --- # invalid numbers
 cluster: 5
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, ssh: { port: 70000 } } }
