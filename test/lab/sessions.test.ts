@@ -231,6 +231,17 @@ describe('a pair of routers', () => {
     expect(await listFaults(lab, cluster).planned(() => countLost(lab, clients))).toEqual(NONE_LOST);
   });
 
+  it.each([
+    ['sysctl -qw net.ipv4.ip_forward=0', 'sysctl -qw net.ipv4.ip_forward=1', /ip_forward/],
+    ['iptables-legacy -P FORWARD DROP', 'iptables-legacy -P FORWARD ACCEPT', /drops forwarded traffic from 10.77.2.0/],
+  ])('refuses a failover to a BACKUP after %s', LONG, async (fault, repair, cause) => {
+    const { lab, cluster } = use();
+    const [, backup] = await findMaster(lab);
+    await sh(lab, backup, fault);
+    onTestFinished(() => sh(lab, backup, repair));
+    expect([await cluster.try('failover'), cluster.printed]).toEqual([3, expect.stringMatching(cause)]);
+  });
+
   it('leaves nothing after destroy', LONG, async () => {
     const { lab, cluster } = use();
     await cluster.run('destroy', '--yes');

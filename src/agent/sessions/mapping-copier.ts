@@ -15,6 +15,8 @@ import { findVipRoles, type VipRoles } from './vip-roles.ts';
 
 /** The pause between two copies grows with the table, because the MASTER must list all of it. */
 const PAUSE = { minMs: 1_000, msPerEntry: 0.2 } as const;
+/** A peer whose agent restarts counts as in contact for three more seconds. */
+const FAILURES_FOR_ALARM = 5;
 
 export interface MappingCopierOptions extends Pick<Runtime, 'clock' | 'journal'> {
   readonly view: AgentView;
@@ -35,6 +37,7 @@ export class MappingCopier {
     this.risk = new Risk(
       options.journal,
       (cause) => `cannot copy the source NAT ports of the MASTER, so a failover can lose some connections: ${cause}`,
+      FAILURES_FOR_ALARM,
     );
   }
 

@@ -1,16 +1,16 @@
 /** A fault that costs sessions at the next failover. It is logged when it changes, and is an alarm while it lasts. */
 import type { Journal } from '../runtime/journal.ts';
 
-/** One failure is no alarm, because a peer's agent or the sync daemon may be restarting. */
-const FAILURES_FOR_ALARM = 2;
-
 export class Risk {
   readonly #journal: Journal;
   readonly #describe: (cause: string) => string;
+  readonly #failuresForAlarm: number;
   #failures = 0;
   #alarm: string | undefined;
 
-  constructor(journal: Journal, describe: (cause: string) => string) {
+  /** @param failuresForAlarm - one failure is no alarm, because the sync daemon may be restarting */
+  constructor(journal: Journal, describe: (cause: string) => string, failuresForAlarm = 2) {
+    this.#failuresForAlarm = failuresForAlarm;
     this.#journal = journal;
     this.#describe = describe;
   }
@@ -21,7 +21,7 @@ export class Risk {
 
   raise(cause: string): void {
     const alarm = this.#describe(cause);
-    if (++this.#failures < FAILURES_FOR_ALARM || alarm === this.#alarm) return;
+    if (++this.#failures < this.#failuresForAlarm || alarm === this.#alarm) return;
     this.#journal.log('warning', 'ipvs.sessions_at_risk', alarm);
     this.#alarm = alarm;
   }

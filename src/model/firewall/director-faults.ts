@@ -7,6 +7,7 @@ import type { Address } from '../address.ts';
 import type { Config } from '../config/config.ts';
 import { isSyncActive } from '../config/connection-sync.ts';
 import { getServiceFamily } from '../config/listeners.ts';
+import { listMasqueradedSources } from '../config/masquerading.ts';
 import type { ServiceConfig } from '../config/virtual-service.ts';
 import { type Finding, hostFinding } from '../finding.ts';
 import { listFirst } from '../repeated-lines.ts';
@@ -31,6 +32,11 @@ export function listServicesNeeding(config: Config, sysctl: string): string[] {
     .map(({ name }) => name);
 }
 
+/** Whether the masqueraded hosts are cut off if the sysctl does not have the value that lvsctl gives it. */
+export function isNeededForMasquerading(config: Config, sysctl: string): boolean {
+  return listMasqueradedSources(config).some(({ family }) => FORWARDING_SYSCTLS[family] === sysctl);
+}
+
 export function describeTrafficList(assessments: readonly Assessment[]): string {
   return listFirst([...new Set(assessments.map(({ traffic }) => describeTraffic(traffic)))]);
 }
@@ -42,8 +48,8 @@ export function findBlockedTraffic(
   assessments: readonly Assessment[],
 ): Finding[] {
   const blocked = assessments.filter(
-    ({ verdict, traffic: { service, source, protocol, icmpError, isResync } }) =>
-      verdict === 'blocked' && !icmpError && !isResync && (service ?? source ?? protocol === 'icmpv6'),
+    ({ verdict, traffic: { service, source, forwarded, protocol, icmpError, isResync } }) =>
+      verdict === 'blocked' && !icmpError && !isResync && (service ?? source ?? forwarded ?? protocol === 'icmpv6'),
   );
   const fix = config.firewall === 'manage' ? 'run lvsctl apply' : 'lvsctl plan shows the rules to add';
   const cause = `the firewall (${formatFilter(filter)}) drops ${describeTrafficList(blocked)}`;

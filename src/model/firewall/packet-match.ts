@@ -59,7 +59,7 @@ function listRanges({ protocol, port, lastPort, forwarded, isReply, icmpError }:
   const isLinkOnly = protocol === 'vrrp' || protocol === 'ah' || (protocol === 'icmpv6' && !icmpError);
   return {
     sourcePort: forwarded ? ports : isReply ? ALL_PORTS : EPHEMERAL_PORTS,
-    destinationPort: forwarded ? EPHEMERAL_PORTS : ports,
+    destinationPort: forwarded && isReply ? EPHEMERAL_PORTS : ports,
     icmpType: ports,
     icmpCode: protocol === 'icmp' ? FRAGMENTATION_NEEDED : [0, 0],
     quotedPort: icmpError?.quotedPorts ?? null,

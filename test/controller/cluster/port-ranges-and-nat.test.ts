@@ -151,3 +151,15 @@ it.each([
   const warnings = listWarnings(service, `${service}, ${keys}`).filter((text) => text.includes('UDP'));
   expect(warnings).toEqual(warning ? [`service app: ${warning}`] : []);
 });
+
+it('a firewall that forwards only some ports of a masqueraded host does not count as blocking them all', () => {
+  const [{ inbound }] = buildDesiredHosts(
+    configWith('listen: 10.0.0.9:80, mode: nat', 'gateway: 10.0.0.8, masquerade: true'),
+  );
+  const rules = ['-m conntrack --ctstate ESTABLISHED', '-p tcp -m tcp --dport 443'].map(
+    (match) => `-A FORWARD ${match} -j ACCEPT`,
+  );
+  const filter = parseIptablesFilter('iptables-legacy', ['-P FORWARD DROP', ...rules], 'FORWARD');
+  const outbound = inbound.filter(({ purpose }) => purpose.startsWith('outbound'));
+  expect(assessFilter(filter, outbound, freshFacts()).map(({ verdict }) => verdict)).toEqual(['unknown', 'blocked']);
+});

@@ -2,7 +2,11 @@
 
 import { createFinding, type Finding, grade, hostFinding, nameHost } from '../../../model/finding.ts';
 import { assessFilter } from '../../../model/firewall/assess-traffic.ts';
-import { findBlockedTraffic, listServicesNeeding } from '../../../model/firewall/director-faults.ts';
+import {
+  findBlockedTraffic,
+  isNeededForMasquerading,
+  listServicesNeeding,
+} from '../../../model/firewall/director-faults.ts';
 import { isRead } from '../../../model/status/director-view.ts';
 import { describeSysctlDrift, findSysctlEffect } from '../../../model/sysctl-drift.ts';
 import { buildDesiredHosts } from '../../host/desired/compute-desired-state.ts';
@@ -75,8 +79,8 @@ function inspectDirector({ wanted, config, read: { facts } }: Awaited<ReturnType
     const actual = facts.sysctls[key] ?? value;
     if (actual === value || isTemporarilySet(facts.agent?.state?.lent?.[key], value, actual)) return [];
     const cause = describeSysctlDrift(key, actual, value, findSysctlEffect(key, value));
-    return listServicesNeeding(config, key).map((service) =>
-      hostFinding('host.sysctl_stops_traffic', cause, 'run lvsctl apply', { service }),
+    return [...listServicesNeeding(config, key), ...(isNeededForMasquerading(config, key) ? [null] : [])].map(
+      (service) => hostFinding('host.sysctl_stops_traffic', cause, 'run lvsctl apply', { service }),
     );
   });
   return [
