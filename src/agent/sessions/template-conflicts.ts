@@ -98,14 +98,18 @@ const TCP_STATES = [
 ];
 const SCTP_ESTABLISHED = 8;
 
-/** Returns the entries that make this director's template expire in a second. Its holders become copies, which hold nothing. */
-export function listExpiryEntries({ service, own, holders }: Conflict): SyncEntry[] {
-  const copies = holders.flatMap((line) => {
+/** Returns the entries that turn the holders of a template into copies, which hold nothing. */
+export function listReleaseEntries({ service, holders }: Conflict): SyncEntry[] {
+  return holders.flatMap((line) => {
     const isOpen = line.state === 'ESTABLISHED';
     const state = line.protocol === 'sctp' && isOpen ? SCTP_ESTABLISHED : Math.max(0, TCP_STATES.indexOf(line.state));
     const copy = toSyncEntry(line, service, { flags: 0, state, timeoutSeconds: line.expiresInSeconds + 1 });
     // Only an active entry replaces another.
     return [toStandIn(line, 'drop'), copy, ...(isOpen ? [] : [{ ...copy, flags: copy.flags | SYNC_FLAGS.inactive }])];
   });
-  return [...copies, toSyncEntry(own, service, { flags: SYNC_FLAGS.template, state: 0, timeoutSeconds: 1 })];
+}
+
+/** Returns the entry that makes this director's template expire in a second. */
+export function toExpiryEntry({ service, own }: Conflict): SyncEntry {
+  return toSyncEntry(own, service, { flags: SYNC_FLAGS.template, state: 0, timeoutSeconds: 1 });
 }

@@ -8,13 +8,14 @@ import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getConnectionKey, isTemplate } from '../../model/ipvs-connection.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
+import type { SyncNetwork } from '../kernel/sync-listener.ts';
 import { type ConnectionTableAccess, loadEntries } from '../resync/copy-table.ts';
 import { getOwners } from '../resync/entry-owners.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { findSyncEndpoint } from '../table/sync-daemons.ts';
 import type { DestinationEntry, ServiceEntry } from '../wire/ipvs.ts';
-import type { SyncEntry } from '../wire/ipvs-sync.ts';
+import { encodeSyncMessages, type SyncEntry } from '../wire/ipvs-sync.ts';
 import { listEntries } from './list-entries.ts';
 import { Risk } from './risk.ts';
 import {
@@ -22,9 +23,10 @@ import {
   findServiceRole,
   getHolderKey,
   isSameDestination,
-  listExpiryEntries,
+  listReleaseEntries,
   mustGiveWay,
   type ServingTimes,
+  toExpiryEntry,
   updateServingTimes,
 } from './template-conflicts.ts';
 import type { VipRoles } from './vip-roles.ts';
@@ -37,7 +39,7 @@ const PAUSE = { minMs: 1_000, urgent: 1, usual: 10 } as const;
 const MAX_HEARD = 100_000;
 /** A listing can skip lines, so each template is looked for twice. */
 const LOOKS = 2;
-/** Each message about a template restarts its timer, so the expiry can fail. */
+/** An expiry fails if a message restarts the template's timer, or if the listing has skipped a holder. */
 const MAX_ATTEMPTS = 5;
 
 interface Heard {
@@ -50,6 +52,7 @@ interface Heard {
 export interface TemplateKeeperOptions extends Pick<Runtime, 'clock' | 'journal'> {
   readonly view: AgentView;
   readonly connectionTable: ConnectionTableAccess;
+  readonly syncNetwork: SyncNetwork;
 }
 
 export class TemplateKeeper {
@@ -182,13 +185,25 @@ export class TemplateKeeper {
   }
 
   async #replace(stale: readonly Conflict[], endpoint: SyncEndpoint): Promise<void> {
-    const { clock, connectionTable } = this.#options;
+    const { clock, connectionTable, syncNetwork } = this.#options;
+    const findLatest = ({ heard }: Conflict): SyncEntry => this.#heard.get(getConnectionKey(heard))?.template ?? heard;
+    const toTemplate = (conflict: Conflict): SyncEntry => ({
+      ...findLatest(conflict),
+      timeoutSeconds: Math.ceil((conflict.service.persistence?.timeoutMs ?? 0) / 1000),
+    });
     const loader = await connectionTable.openLoader(endpoint, () => {});
     try {
-      await loadEntries(loader, endpoint, stale.flatMap(listExpiryEntries));
-      await pause(clock, EXPIRY_WAIT_MS);
-      const latest = stale.map(({ heard }) => this.#heard.get(getConnectionKey(heard))?.template ?? heard);
-      await loadEntries(loader, endpoint, latest);
+      await loadEntries(loader, endpoint, stale.flatMap(listReleaseEntries));
+      for (let [round, pending] = [0, stale]; round < MAX_ATTEMPTS && pending.length > 0; round++) {
+        const before = pending.map(findLatest);
+        await loadEntries(loader, endpoint, pending.map(toExpiryEntry));
+        await pause(clock, EXPIRY_WAIT_MS);
+        await loadEntries(loader, endpoint, pending.map(toTemplate));
+        // A message that has arrived meanwhile may have restarted the timer.
+        pending = pending.filter((conflict, index) => findLatest(conflict) !== before[index]);
+      }
+      // The kernel may have synced an old template meanwhile, and has then shortened the timeout on the other directors.
+      await syncNetwork.send(encodeSyncMessages(endpoint.id, stale.map(toTemplate)), endpoint);
     } finally {
       loader.close();
     }

@@ -66,7 +66,7 @@ describe('a BACKUP', () => {
 
   it('raises an alarm if the template never expires', async () => {
     const director = setUp(WEB1);
-    for (let count = 0; count < 30; count++) {
+    for (let count = 0; count < 100; count++) {
       director.hearTemplate(WEB2);
       await director.run(500);
     }
