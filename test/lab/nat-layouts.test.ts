@@ -152,12 +152,12 @@ it('the FTP helper works on another port, also after a reboot', async () => {
 it('source NAT serves clients although the realservers have no route through the director', async () => {
   await runCommand(lab(), 'destroy', 'ftp-nat', '--yes');
   const applied = await runCommand(lab(), 'apply', 'source-nat', '--yes');
-  expect(applied).toMatch(/hides the client's address.*only new connections work/s);
+  expect(applied).toMatch(/hides the client's address.*a failover resets the open connections/s);
   expect(await request()).toEqual(BALANCED);
   expect(await sh(lab(), 'web1', 'ip rule')).not.toContain('19542');
 
   await expectHealthyUnderLoad(lab(), 'source-nat', VIP);
-  expect(await failOver(lab(), 'source-nat', 'lb2')).toContain('do not survive the failover');
+  expect(await failOver(lab(), 'source-nat', 'lb2')).toMatch(/has reset \d+ connections? of service http/);
   expect(await request()).toEqual(BALANCED);
 });
 
