@@ -163,3 +163,9 @@ it('a firewall that forwards only some ports of a masqueraded host does not coun
   const outbound = inbound.filter(({ purpose }) => purpose.startsWith('outbound'));
   expect(assessFilter(filter, outbound, freshFacts()).map(({ verdict }) => verdict)).toEqual(['unknown', 'blocked']);
 });
+
+it('a plan says that source NAT from a VIP needs connection sync', () => {
+  const config = configWith('listen: 10.0.0.9:80, mode: nat, source_nat: 10.0.0.8');
+  const [{ director }] = buildDesiredHosts({ ...config, sync: { ...config.sync, enabled: false } });
+  expect(director.notes).toContainEqual(expect.stringMatching(/^a failover cuts the open connections of service app/));
+});

@@ -1,7 +1,7 @@
 /** Describes the limits of source NAT, masquerading, external marks and host-wide settings, which every plan shows. */
 
 import type { Config } from '../../../model/config/config.ts';
-import { divideDirectServices } from '../../../model/config/connection-tracking.ts';
+import { divideDirectServices, findKeptSource } from '../../../model/config/connection-tracking.ts';
 import { listFleetingSources } from '../../../model/config/masquerading.ts';
 import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { listFirst } from '../../../model/repeated-lines.ts';
@@ -17,6 +17,11 @@ export function listLayoutNotes(config: Config): string[] {
     [
       services.filter(({ sourceNat }) => sourceNat === true && canFailOver),
       (names) => `a failover resets the open connections of service ${names}. To keep them, give \`source_nat\` a VIP.`,
+    ],
+    [
+      services.filter((own) => canFailOver && typeof own.sourceNat === 'string' && !findKeptSource(config, own)),
+      (names) =>
+        `a failover cuts the open connections of service ${names}. To keep them, their source must be a VRRP VIP, and connection sync must be on.`,
     ],
     [
       canFailOver ? listFleetingSources(config) : [],
