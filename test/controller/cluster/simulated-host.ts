@@ -24,6 +24,8 @@ export class SimulatedHost extends SimulatedMachine {
   onUnit: (verb: string, unit: string) => void = () => {};
   /** Called when the agent receives a configuration. */
   onConfig: (config: Config, self: string) => void = () => {};
+  /** The number of further reads that the agent does not answer in time. */
+  lateAnswers = 0;
   /** Output by step name, for facts that are not simulated. */
   readonly prints = new Map<string, string>();
   /** Simulates another host that uses the VIPs, which has kept the agent in FAULT for `forMs`. */
@@ -202,6 +204,7 @@ export class SimulatedHost extends SimulatedMachine {
 
   override print(name: string, script: string): string {
     if (name === 'configuration') return this.prints.get(name) ?? this.files.get(AGENT_PATHS.config) ?? '';
+    if (name === 'agent' && this.lateAnswers-- > 0) return `${super.print(name, script)}answer\n\nlate 3\n`;
     const answer = name === 'agent' && this.state ? `answer\nHTTP/1.1 200 OK\r\n\r\n${JSON.stringify(this.state)}` : '';
     return (super.print(name, script) ?? this.prints.get(name) ?? '') + answer;
   }

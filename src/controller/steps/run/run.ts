@@ -1,5 +1,6 @@
 /** The state of a running apply, and the functions that run shell commands on a host and report progress. */
 
+import { AGENT_UNIT } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { AGENT_STEP } from '../../host/operations/agent-service.ts';
@@ -13,6 +14,7 @@ import { parseAgentError } from '../../reach/agent-error.ts';
 import { buildLogSteps } from '../../reach/host-change-log.ts';
 import { createHostFailure, type HostFailure, toHostFailure } from '../../reach/host-failure.ts';
 import type { Lock } from '../../reach/lock.ts';
+import { pollUntil } from '../../reach/poll-clock.ts';
 import { buildReadSteps, parseHostFacts, type Target } from '../../reach/read-hosts.ts';
 import { extractErrorCause, suggestRemedy } from '../../transport/shell/error-cause.ts';
 import { renderForDisplay } from '../../transport/shell/render-command.ts';
@@ -21,6 +23,8 @@ import type { Connect, Connection } from '../../transport/ssh/connection.ts';
 import { lockHost } from './host-lock.ts';
 import type { RunEvent } from './progress-event.ts';
 import { findStartedUnit, quoteJournal } from './unit-journal.ts';
+
+const BUSY_AGENT_WAIT = { intervalMs: 500, timeoutMs: 60_000 };
 
 export interface HostRun {
   readonly target: Target;
@@ -111,7 +115,11 @@ async function applyChanges(run: Run, host: HostRun, wanted: DesiredHost, action
   reportActivity(run, host, action.doing);
   if (!(await runSteps(run, host, steps, changes))) return false;
   host.changed += steps.length;
-  const late = buildLateSysctlSteps(run, host, wanted);
+  if (!(await waitForTemporarySysctls(run, host, wanted))) return false;
+  // The agent creates the virtual MAC interfaces, so they did not exist yet when the other sysctls were set. udev would
+  // set their sysctls too, but only after a delay, and some hosts do not run udev.
+  const hasVirtualMacs = Object.keys(wanted.director?.virtualSysctls ?? {}).length > 0;
+  const late = hasVirtualMacs ? buildSysctlSteps(run, host, wanted) : [];
   if (late.length > 0 && !(await runSteps(run, host, late))) return false;
   const left = findUnappliedChanges(run, host, wanted);
   if (left !== null) return failHost(run, host, createHostFailure(wanted.host, left));
@@ -184,12 +192,26 @@ async function describeStepFailure(host: HostRun, steps: readonly Step[], failed
 }
 
 /**
- * Returns the commands that set the sysctls of the virtual MAC interfaces. The agent creates these interfaces, so they
- * did not exist yet when the other sysctls were set. udev would set these sysctls too, but only after a delay, and some
- * hosts do not run udev.
+ * Only the agent can tell which sysctls it has changed temporarily, and it can be busy just after its start. If a
+ * sysctl differs, this reads the host again until the agent answers.
  */
-function buildLateSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): readonly Step[] {
-  if (Object.keys(wanted.director?.virtualSysctls ?? {}).length === 0) return [];
+async function waitForTemporarySysctls(run: Run, host: HostRun, wanted: DesiredHost): Promise<boolean> {
+  const isUnclear = (): boolean =>
+    wanted.director !== null && !host.facts.agent?.state && buildSysctlSteps(run, host, wanted).length > 0;
+  const isRead = await pollUntil({
+    ...BUSY_AGENT_WAIT,
+    signal: run.signal,
+    read: (isFirst) => isFirst || runSteps(run, host, []),
+    isDone: (succeeded) => !succeeded || !isUnclear(),
+    onWait: () => reportActivity(run, host, `waiting: ${host.facts.agent?.silence}`),
+  });
+  if (!isRead || !isUnclear()) return isRead;
+  const message = `cannot verify the sysctls, because the agent is not responding: ${host.facts.agent?.silence}`;
+  const hints = await quoteJournal(host.connection, [AGENT_UNIT]);
+  return failHost(run, host, createHostFailure(wanted.host, message, hints));
+}
+
+function buildSysctlSteps(run: Run, host: HostRun, wanted: DesiredHost): readonly Step[] {
   const { steps } = planHostChanges(wanted, host.facts, buildHostContext(host.facts, run.shared));
   return steps.filter(({ name }) => name === setSysctls.name);
 }

@@ -7,6 +7,7 @@ import type { RunEvent } from '../../../../src/controller/steps/run/progress-eve
 import { convergeHost } from '../../../../src/controller/steps/run/run.ts';
 import { storedConfig } from '../../../agent/stored-config-fixture.ts';
 import { SimulatedCluster } from '../../cluster/simulated-cluster.ts';
+import { skipPollPauses } from '../../cluster/skip-poll-pauses.ts';
 import { loadExampleTopology } from '../../host/desired/example-topologies.ts';
 
 const NAMES = ['dr', 'nat', 'tun', 'fwmark', 'dual-master'] as const;
@@ -34,6 +35,26 @@ describe('apply', () => {
     expect(await summarizeDirectors(run, cluster.verifier(config, run.hosts).access)).toMatchObject(
       Array(2).fill({ text: expect.stringContaining('still with its earlier agent') }),
     );
+  });
+
+  it.each([
+    ['has set it temporarily', 2, true, []],
+    ['has not set it', 2, false, [expect.stringMatching(/still not applied.*expire_nodest_conn = 0 \(currently 1/)]],
+    ['never answers', Infinity, true, [expect.stringMatching(/^lb1: cannot verify the sysctls.*within 3 s$/)]],
+  ])('judges a sysctl after an upgrade if the busy agent %s', async (_title, lateAnswers, isTemporary, expected) => {
+    skipPollPauses();
+    const [cluster, config] = [new SimulatedCluster(), loadExampleTopology('dr')];
+    await cluster.apply(config);
+    const [host, key] = [cluster.host('lb1'), 'net.ipv4.vs.expire_nodest_conn'];
+    Object.assign(host, { releases: new Set(['aa']), current: 'aa', state: { ...host.state, release: 'aa' } });
+    host.onUnit = (_verb, unit) => {
+      if (unit !== 'lvs-agent.service') return;
+      host.sysctls.set(key, '1');
+      host.lateAnswers = lateAnswers;
+      if (isTemporary) host.state.lent = { [key]: { before: '0', now: '1' } };
+    };
+    const { hosts } = await cluster.apply(config);
+    expect(hosts.flatMap(({ failure }) => failure?.message ?? [])).toEqual(expected);
   });
 
   it('names the action in each progress line', async () => {
