@@ -210,6 +210,9 @@ describe('a director that returns', () => {
     await sh(lab(), 'lb1', `iptables-legacy -I ${rule}`);
     const countLost = await openIdleConnections(lab(), URLS, 50);
     await sh(lab(), 'lb1', `iptables-legacy -D ${rule}`);
+    // The agent reads iptables-legacy every 5 s, and `failover` is refused while it reports the rule.
+    const readAlarms = async () => (await readState(lab(), 'lb1')).alarms.join();
+    await expect.poll(readAlarms, { timeout: 20_000 }).not.toContain('the firewall');
     expect(await countActive(lab(), 'lb1')).toBeLessThan(20);
     await run('failover', '--to', 'lb1');
     await powerOff(lab(), 'lb2');
