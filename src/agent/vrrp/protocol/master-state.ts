@@ -17,6 +17,8 @@ import {
 } from './state-transitions.ts';
 import { addressRefreshMs } from './timer-intervals.ts';
 
+/** A successor ignores its predecessor for one interval, so the member that breaks a tie can need that long. */
+const TIE_WAIT_INTERVALS = 1.5;
 /** An older tie belongs to an earlier contest. */
 const TIE_MEMORY_INTERVALS = 4;
 
@@ -48,7 +50,7 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
 
 /**
  * Extension: one member breaks a tie for its whole sync group. The addresses of another member can be in the opposite
- * order, and both directors would then step down. That member gives way only if the tie outlasts an interval.
+ * order, and both directors would then step down. That member gives way only if the tie goes on.
  */
 function postponeTie(instance: Instance, peerIntervalMs: number, nowMs: number): Instance | undefined {
   const { setup, handingOver, tie } = instance;
@@ -56,7 +58,7 @@ function postponeTie(instance: Instance, peerIntervalMs: number, nowMs: number):
   const intervalMs = Math.max(setup.advertIntervalMs, peerIntervalMs);
   if (tie === undefined || nowMs > tie.sinceMs + TIE_MEMORY_INTERVALS * intervalMs)
     return { ...instance, tie: { sinceMs: nowMs } };
-  return nowMs < tie.sinceMs + intervalMs ? instance : undefined;
+  return nowMs < tie.sinceMs + TIE_WAIT_INTERVALS * intervalMs ? instance : undefined;
 }
 
 function describePriorities(instance: Instance, { advertisement, source }: EventOf<'advertisement'>): string {

@@ -27,6 +27,8 @@
  * than one second in version 2).
  *
  * A hand-over that is running at T may make a lower priority MASTER within the limit. It is then preempted as usual.
+ * If the hand-over is cancelled just as the successor takes over, there are two MASTERs for another I, because a
+ * successor ignores its predecessor for that long.
  */
 import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
@@ -117,6 +119,7 @@ const scenario = fc.record({
   preemptDelayMs: fc.constantFrom(0, 0, 3000),
   linkUpMs: fc.constantFrom(0, 2000),
   isGroup: fc.boolean(),
+  isReversed: fc.boolean(),
   noise: fc.record({
     lost: fc.constantFrom(0, 10, 40, 80),
     doubled: fc.constantFrom(0, 20),
@@ -144,7 +147,7 @@ function buildConfig(input: Scenario): Config {
     NAMES.slice(0, input.count).map((director, index) => ({
       director,
       interface: on,
-      source: address(`10.9.${net}.${index + 1}`),
+      source: address(`10.9.${net}.${net === 1 && input.isReversed ? 8 - index : index + 1}`),
       priority: RANKS[input.ranks][index] ?? 0,
     }));
   const { version, transport, preempt, preemptDelayMs, linkUpMs } = input;
@@ -176,6 +179,7 @@ class Run {
     const config = buildConfig(input);
     this.#scenario = input;
     this.#segment = new FaultySegment(input.noiseSeed);
+    this.#segment.isReversed = input.isReversed;
     this.#instances = input.isGroup ? ['public', 'inside'] : ['public'];
     this.#directors = NAMES.slice(0, input.count).map((name, index) => {
       return new Director(this.#segment, name, `10.9.0.${index + 1}`, config);
@@ -223,6 +227,7 @@ class Run {
     this.#segment.clock.advance(settleMs);
     // The preemption that preempt_delay postponed may be happening right now.
     if (preemptDelayMs > 0 && this.#masters('public').length > 1) this.#segment.clock.advance(2 * NO_NOISE.delayMs);
+    if (wasHandedOver && this.#masters('public').length > 1) this.#segment.clock.advance(intervalMs);
     this.#checkOne('in time');
     if (preempt && preemptDelayMs > 0) {
       this.#segment.clock.advance(preemptDelayMs + intervalMs + settleMs);
@@ -345,6 +350,28 @@ const REGRESSIONS: readonly Scenario[] = [
         { afterMs: 3929, on: 'a', kind: 'link down', forMs: 0 },
         { afterMs: 39, on: 'b', kind: 'link down', forMs: 0 },
         { afterMs: downMs, on: 'a', kind: 'heal', forMs: 0 },
+      ],
+    }),
+  ),
+  // A member's link flaps just after the takeover. The group recovers at the moment at which the peer takes over.
+  ...[false, true].map(
+    (isReversed): Scenario => ({
+      isReversed,
+      count: 2,
+      ranks: 'equal',
+      version: 2,
+      intervalMs: 100,
+      transport: 'unicast',
+      preempt: false,
+      preemptDelayMs: 0,
+      linkUpMs: 0,
+      isGroup: true,
+      noise: { lost: 0, doubled: 0, delayMs: 0 },
+      noiseSeed: 0,
+      faults: [
+        ...[628, 1829, 3971, 1582].map((afterMs) => ({ afterMs, on: 'a', kind: 'cut', forMs: 0 }) as const),
+        { afterMs: 607, on: 'a', kind: 'link down', forMs: 0 },
+        { afterMs: 1993, on: 'b', kind: 'second link down', forMs: 0 },
       ],
     }),
   ),

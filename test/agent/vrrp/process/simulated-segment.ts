@@ -105,6 +105,9 @@ export class Segment {
     };
   }
 
+  /** Whether the addresses on eth2 are in the opposite order of those on eth1. */
+  isReversed = false;
+
   kernel(own: string): FakeAddresses {
     const kernel = new FakeAddresses(this.clock);
     kernel.setLink({ index: 1, name: 'lo' });
@@ -113,7 +116,7 @@ export class Segment {
     const number = own.split('.').at(-1);
     for (const [on, address, prefixLength] of [
       ['eth1', own, 24],
-      ['eth2', own.replace('10.9.0.', '10.9.1.'), 24],
+      ['eth2', `10.9.1.${this.isReversed ? 9 - Number(number) : number}`, 24],
       ['eth1', `fd09::${number}`, 64],
       ['eth1', `fe80::${number}`, 64],
       ['eth2', `fd19::${number}`, 64],

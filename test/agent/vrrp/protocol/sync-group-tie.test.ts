@@ -23,7 +23,7 @@ function contest(name, priority, times) {
 
 it.each([
   ['the leading member loses a tie at once', 'public', 100, [500], 'BACKUP'],
-  ['another member loses a tie after an interval', 'second', 100, [500, 510, 1500], 'MASTER MASTER BACKUP'],
-  ['a tie of an earlier contest does not count', 'second', 100, [500, 9000, 10_000], 'MASTER MASTER BACKUP'],
+  ['another member loses a tie after two intervals', 'second', 100, [500, 1500, 2500], 'MASTER MASTER BACKUP'],
+  ['a tie of an earlier contest does not count', 'second', 100, [500, 9000, 11_000], 'MASTER MASTER BACKUP'],
   ['every member gives way to a higher priority at once', 'second', 101, [500], 'BACKUP'],
 ])('%s', (_, name, priority, times, states) => expect(contest(name, priority, times)).toBe(states));
