@@ -88,6 +88,8 @@ export interface InstanceSetup extends Omit<InstanceConfig, (typeof CONVERTED_FI
   readonly syncGroup: string | null;
   /** Set if another member of the sync group decides between two MASTERs with the same priority. */
   readonly postponesTies?: true;
+  /** What that member decides, by the address of the peer. A peer without a known address is missing. */
+  readonly winsTies?: Readonly<Record<Address, boolean>>;
 }
 
 /**

@@ -2,8 +2,10 @@
  * The MASTER state (Active in RFC 9568 section 6.4.3), with the branches in RFC order. Behaviour beyond the RFC is
  * marked "Extension".
  */
+
 import { type Address, compareAddresses } from '../../../model/address.ts';
 import { cancelHandOver, checkHandOverTimeout, handOver, leaveMaster, stepDownFor } from './hand-over.ts';
+import type { InstanceSetup } from './instance-setup.ts';
 import type { EventOf, Instance, Step } from './instance-state.ts';
 import { ANSWER_WAIT_MS, getAdvertisedPriority } from './restraints.ts';
 import {
@@ -32,7 +34,7 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
   if (priority === 0) return chain(advertiseNow(updated, nowMs), (next) => keepRole(next, event, nowMs));
   // The higher priority wins. On a tie, the higher address wins.
   const own = getAdvertisedPriority(updated);
-  const higher = priority > own || (priority === own && isHigherAddress(event.source, setup.source));
+  const higher = priority > own || (priority === own && losesTie(setup, event.source));
   // Extension: advertisements have no sequence number, and one from before a hand-over can arrive after it.
   if (higher && event.source === updated.predecessor && updated.handingOver === null) return noEffects(updated);
   const waiting = higher && priority === own ? postponeTie(updated, advertIntervalMs, nowMs) : undefined;
@@ -49,8 +51,8 @@ export function onMasterAdvertisement(instance: Instance, event: EventOf<'advert
 }
 
 /**
- * Extension: one member breaks a tie for its whole sync group. The addresses of another member can be in the opposite
- * order, and both directors would then step down. That member gives way only if the tie goes on.
+ * Extension: one member breaks a tie for its whole sync group. Another member may not know that member's addresses,
+ * and with the opposite order both directors would step down. It therefore gives way only if the tie goes on.
  */
 function postponeTie(instance: Instance, peerIntervalMs: number, nowMs: number): Instance | undefined {
   const { setup, handingOver, tie } = instance;
@@ -88,12 +90,9 @@ function onMutualHandOver(instance: Instance, other: Address, nowMs: number): St
   );
 }
 
-/**
- * Returns whether the other router's address is higher than ours, which breaks a priority tie. An instance without a
- * source address always loses the tie.
- */
-function isHigherAddress(theirs: Address, ours: Address | null): boolean {
-  return ours === null || compareAddresses(theirs, ours) > 0;
+/** The higher address wins. An instance without a source address always loses. */
+function losesTie({ source, winsTies }: InstanceSetup, theirs: Address): boolean {
+  return !(winsTies?.[theirs] ?? (source !== null && compareAddresses(theirs, source) <= 0));
 }
 
 /** Sends an advertisement immediately and restarts the Adver_Timer. */

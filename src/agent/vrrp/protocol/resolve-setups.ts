@@ -3,7 +3,14 @@
  * These addresses determine the interface of each VIP.
  */
 
-import { type Address, getFamily, getHostPrefix, isInNetwork, isLinkLocal } from '../../../model/address.ts';
+import {
+  type Address,
+  compareAddresses,
+  getFamily,
+  getHostPrefix,
+  isInNetwork,
+  isLinkLocal,
+} from '../../../model/address.ts';
 import type { DirectorConfig } from '../../../model/config/config.ts';
 import type { VipConfig } from '../../../model/config/schema/vip.ts';
 import { applySyncGroupSettings, findLeadingMember, listNotifySections } from '../../../model/config/sync-group.ts';
@@ -64,6 +71,7 @@ function resolveInstanceSetup(
   const virtualMac = resolveVirtualMac(instance);
   const addresses = [...instance.vips, ...instance.extraVips].map((vip) => resolveVip(vip, own, speaker.interface));
   const group = config.syncGroups.find(({ members }) => members.includes(instance.name));
+  const leader = group && findLeadingMember(group.members, config.instances);
   const plain = Object.entries(instance).filter(([name]) => !CONVERTED_FIELDS.some((field) => field === name));
   return {
     ...(Object.fromEntries(plain) as Omit<InstanceConfig, (typeof CONVERTED_FIELDS)[number]>),
@@ -90,8 +98,25 @@ function resolveInstanceSetup(
     },
     ...(config.services.length > 0 ? { needsTable: true } : {}),
     syncGroup: group?.name ?? null,
-    ...(group && findLeadingMember(group.members, config.instances)?.name !== instance.name && { postponesTies: true }),
+    ...(leader &&
+      leader.name !== instance.name && { postponesTies: true, winsTies: orderPeers(instance, leader, speaker) }),
   };
+}
+
+/** Says for each director's address in `instance` whether `self` has the higher address in the leading member. */
+function orderPeers(
+  instance: InstanceConfig,
+  leader: InstanceConfig,
+  self: VrrpRouterConfig,
+): Record<Address, boolean> {
+  const sources = new Map(leader.speakers.map(({ director, source }) => [director, source]));
+  const own = sources.get(self.director);
+  return Object.fromEntries(
+    instance.speakers.flatMap(({ director, source }) => {
+      const theirs = sources.get(director);
+      return own && theirs && source && theirs !== own ? [[source, compareAddresses(own, theirs) > 0]] : [];
+    }),
+  );
 }
 
 /** Multicast shows that the interface is on a real segment. Cloud networks, which use unicast, may route the VIP. */

@@ -375,6 +375,26 @@ const REGRESSIONS: readonly Scenario[] = [
       ],
     }),
   ),
+  {
+    // Three MASTERs with equal priorities, of which one has lost a tie in only one member when the network recovers.
+    count: 3,
+    ranks: 'equal',
+    version: 2,
+    intervalMs: 100,
+    transport: 'unicast',
+    preempt: false,
+    preemptDelayMs: 0,
+    linkUpMs: 0,
+    isGroup: true,
+    isReversed: true,
+    noise: { lost: 80, doubled: 0, delayMs: 300 },
+    noiseSeed: 442227414,
+    faults: [
+      { afterMs: 0, on: 'b', kind: 'outbound blocked', forMs: 0 },
+      { afterMs: 4879, on: 'a', kind: 'held', forMs: 1 },
+      { afterMs: 6731, on: 'a', kind: 'power off', forMs: 0 },
+    ],
+  },
 ];
 
 describe('directors under random faults', () => {
