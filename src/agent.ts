@@ -14,6 +14,7 @@ import { listSystemConnections, listSystemTablePages } from './agent/kernel/conn
 import { openConntrack } from './agent/kernel/conntrack.ts';
 import { systemClosedConnections } from './agent/kernel/expire-closed-connections.ts';
 import { systemHost } from './agent/kernel/host-access.ts';
+import { createLoadReader } from './agent/kernel/load-counters.ts';
 import { openSystemSyncLoader } from './agent/kernel/local-sync-daemon.ts';
 import { createMacResolver, createNeighbourCheck } from './agent/kernel/neighbours.ts';
 import { openIpvs } from './agent/kernel/netlink-ipvs.ts';
@@ -83,6 +84,7 @@ async function serve(): Promise<void> {
       conntrack: openConntrack(rawio),
       syncNetwork: openSyncNetwork(rawio),
       clientTraffic: openClientTraffic(rawio),
+      readLoadCounters: createLoadReader(rawio),
       hasNeighbours: createNeighbourCheck(rawio),
       announcementNetwork: openAnnouncementNetwork(rawio),
     },

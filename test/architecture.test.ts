@@ -360,7 +360,12 @@ describe('architecture', () => {
 
   it('passes every clock, socket, file and random number to the supervisor', () => {
     const loaded = listLoaded(['src/agent/supervisor/supervisor.ts', 'src/agent/api/routes.ts']);
-    expect(loaded.filter((name) => name.startsWith('node:')).sort()).toEqual(['node:crypto', 'node:path', 'node:util']);
+    expect(loaded.filter((name) => name.startsWith('node:')).sort()).toEqual([
+      'node:crypto',
+      'node:path',
+      'node:util',
+      'node:zlib',
+    ]);
     expect(findInCode(loaded, HOST_ACCESS)).toEqual([]);
     expect(findInCode(['src/agent/main.ts'], HOST_ACCESS)).toContain('src/agent/main.ts: Math.random');
   });

@@ -2,7 +2,7 @@
  * Takes the screenshots of `lvsctl top` for README.md and docs, after a build:
  * `bin/run node test/screenshots-program.ts [FOLDER [SIZES_FOLDER]]`. Boots a lab, sends traffic, and runs `top` in tmux,
  * first on the healthy cluster and then after a realserver and the MASTER have failed. SIZES_FOLDER gets the first screen
- * at three sizes, for a review of the layout. Takes about four minutes.
+ * at three sizes, for a review of the layout. Takes about six minutes.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -81,17 +81,27 @@ async function takeScreenshots(lab: Lab): Promise<void> {
   try {
     for (const [perSecond, seconds] of LOAD_PHASES) await sendRequests(`http://${VIP}/`, perSecond, seconds).report;
     await captureFirstScreens('healthy', /HEALTHY/);
-    for (const [name, key] of Object.entries(OTHER_VIEWS.keys)) {
-      await viewsTerminal.press(key);
-      await capture(viewsTerminal, OTHER_VIEWS.size, resolve(folder, `top-${name}.png`), /HEALTHY[\s\S]*^sync/m);
-    }
-    await sh(lab, 'web2', 'systemctl stop nginx');
+    for (const [name, key] of Object.entries(OTHER_VIEWS.keys)) await captureView([key], name, /HEALTHY[\s\S]*^sync/m);
     const [master = 'lb1'] = await findVipOwners(lab, VIP);
+    await sh(lab, master, 'tc qdisc add dev eth1 root netem loss 8%; sleep 15; tc qdisc del dev eth1 root');
+    await captureView(['c'], 'directors', /HEALTHY[\s\S]*packets per second/);
+    await sh(lab, 'web2', 'pkill -SEGV -o nginx; sleep 1; pkill -KILL nginx; :');
+    await captureView(['1', 'j', 'j', 'l'], 'log', /DEGRADED[\s\S]*SEGV/);
+    await pause(20_000);
     await powerOff(lab, master);
     await captureFirstScreens('failure', /DEGRADED[\s\S]*✗ down/, 15_000);
+    for (const { size, terminal } of screens.filter(({ size }) => size === DOCS_SIZE)) {
+      await terminal.press('[');
+      await capture(terminal, size, resolve(folder, 'top-past.png'), /PAST[\s\S]*ago {2}/);
+    }
   } finally {
     await Promise.all(steady.map((traffic) => traffic.stop()));
   }
+}
+
+async function captureView(keys: readonly string[], name: string, expected: RegExp): Promise<void> {
+  await viewsTerminal.press(...keys);
+  await capture(viewsTerminal, OTHER_VIEWS.size, resolve(folder, `top-${name}.png`), expected);
 }
 
 /** @param settleMs - the time for the kernel's rate estimates to follow a change */
@@ -107,7 +117,7 @@ async function captureFirstScreens(name: keyof typeof DOCS_FILES, expected: RegE
 
 /** Waits until the screen shows what is expected, and saves it. */
 async function capture(terminal: Terminal, size: TerminalSize, path: string, expected: RegExp): Promise<void> {
-  for (const deadline = performance.now() + 30_000; ;) {
+  for (const deadline = performance.now() + 60_000; ;) {
     await pause(500);
     const screen = await terminal.screenWithColors();
     if (expected.test(stripVTControlCharacters(screen))) return await writePicture(path, screen, size);

@@ -70,6 +70,12 @@ export const SAMPLE_STATE: AgentState = {
       },
     ],
   },
+  load: {
+    cpu: { cores: 1, busy: 0, busiestCore: 0 },
+    drops: [{ cause: 'receive', interface: 'eth1', total: 0, perSecond: 0 }],
+    connections: { entries: 0, buckets: 1 },
+    conntrack: { entries: 0, limit: 1 },
+  },
   checks: [
     {
       service: 'https',
@@ -80,6 +86,9 @@ export const SAMPLE_STATE: AgentState = {
       since: 0,
       lastError: null,
       latencyMs: 1,
+      loss: 0,
+      usualLatencyMs: 1,
+      worstLatencyMs: 1,
       certificateUntil: 0,
       flapping: { falls: 1, rise: 2 },
     },

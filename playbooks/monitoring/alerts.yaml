@@ -235,3 +235,51 @@ groups:
         annotations:
           summary: '{{ or $labels.director $labels.instance }} has been withdrawn for more than a day'
           runbook: docs/runbooks.md#lvsforgottenwithdrawal
+      - alert: LvsDropsPackets
+        expr: >-
+          rate(lvs_director_dropped_packets_total[5m]) >= 5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.director $labels.instance }} drops {{ $value | humanize }} packets per second ({{ $labels.cause }} {{ $labels.interface }})'
+          runbook: docs/runbooks.md#lvsdropspackets
+      - alert: LvsCpuBusy
+        expr: >-
+          avg_over_time(lvs_director_busiest_core_ratio[5m]) > 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a CPU core of {{ or $labels.director $labels.instance }} is almost always busy'
+          runbook: docs/runbooks.md#lvscpubusy
+      - alert: LvsConntrackFull
+        expr: >-
+          lvs_conntrack_fill_ratio > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the conntrack table of {{ or $labels.director $labels.instance }} is {{ $value | humanizePercentage }} full'
+          runbook: docs/runbooks.md#lvsconntrackfull
+      - alert: LvsConnectionTableFull
+        expr: >-
+          lvs_connection_table_fill_ratio >= 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the IPVS connection table of {{ or $labels.director $labels.instance }} is too small for its entries'
+          runbook: docs/runbooks.md#lvsconnectiontablefull
+      - alert: LvsCheckLoss
+        expr: >-
+          max by (service, realserver) (lvs_check_loss_ratio) > 0.05 unless max by (service, realserver) (max_over_time(lvs_realserver_verdict{verdict!="up"}[10m])) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the probes of {{ $labels.realserver }} fail in service {{ $labels.service }}, although it counts as up'
+          runbook: docs/runbooks.md#lvscheckloss
+      - alert: LvsCheckSlow
+        expr: >-
+          max by (service, realserver) (lvs_check_usual_latency_seconds) > 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the probes of {{ $labels.realserver }} usually take {{ $value }}s in service {{ $labels.service }}'
+          runbook: docs/runbooks.md#lvscheckslow

@@ -183,6 +183,7 @@ export const FINDINGS = {
   'agent.config_failed': [NOTICE, 'host', 'The agent or its VRRP process cannot use a configuration.'],
   'agent.state_file': [NOTICE, 'host', 'A state file cannot be read or written.'],
   'agent.sysctl_drifted': [NOTICE, 'host', 'A sysctl differs from the saved value.'],
+  'agent.packets_dropped': [NOTICE, 'host', 'A director drops packets.'],
   'agent.table_error': [NOTICE, 'host', 'IPVS refuses a change.'],
   'agent.table_changed': [NOTICE, 'host', 'Another program keeps changing the IPVS table.'],
   'agent.rules_failed': [NOTICE, 'host', 'The agent cannot load its own firewall rules.'],

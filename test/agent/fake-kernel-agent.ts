@@ -29,6 +29,7 @@ export abstract class FakeKernelAgent {
   connections = null;
   readonly connectionTable = new FakeConnectionTable();
   readonly announcementNetwork = new FakeAnnouncementNetwork();
+  loadCounters = { cores: [], drops: [], connectionBuckets: null, conntrack: null };
   readonly lines: string[] = [];
   vrrp: FakeVrrp | undefined;
 
@@ -49,6 +50,7 @@ export abstract class FakeKernelAgent {
       syncNetwork: SILENT_SYNC_NETWORK,
       clientTraffic: { sample: () => null, retain() {}, hasConnections: () => false },
       hasNeighbours: () => true,
+      readLoadCounters: () => this.loadCounters,
       announcementNetwork: this.announcementNetwork,
     };
   }

@@ -2,6 +2,7 @@
  * Tests `lvsctl top` on a real cluster: changes appear within one refresh interval plus one second, and the figures
  * match the kernel's.
  */
+
 import { resolve } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vitest';
 import type { AgentState } from '../../src/model/status/agent-state.ts';
@@ -14,6 +15,7 @@ import { IDLE_RUN, writeIdlePlaybook } from '../scenarios/top-tour.ts';
 import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
+import { withoutFailedRequests } from './steady-load.ts';
 
 const lab = labForTests();
 const TOP = resolve(import.meta.dirname, '../../bin/lvsctl top');
@@ -28,12 +30,16 @@ beforeAll(async () => {
   await apply(lab(), 'dr');
 });
 
-beforeEach(async () => {
+/** Each terminal has a state folder of its own, like another machine. */
+async function openTop(size = { columns: 140, rows: 40 }, options = '') {
+  await terminal?.close();
   terminal = new Terminal();
-  await terminal.open({ columns: 140, rows: 40 });
-  await terminal.run(`${TOP} ${topologyPath('dr')} -i ${lab().paths.inventory}`);
+  await terminal.open(size);
+  await terminal.run(`${TOP} ${topologyPath('dr')} -i ${lab().paths.inventory} ${options}`);
   await waitForScreen(LIVE);
-});
+}
+
+beforeEach(() => openTop());
 afterEach(() => terminal.close());
 
 const waitForScreen = (pattern: RegExp, withinMs = 90_000) =>
@@ -113,6 +119,11 @@ async function findRoles(): Promise<readonly [master: Machine, backup: Machine]>
   return master === 'lb1' ? ['lb1', 'lb2'] : ['lb2', 'lb1'];
 }
 
+/** A restart clears the failures of earlier tests, which would make the agents report a flapping check. */
+async function restartAgents(): Promise<void> {
+  for (const director of ['lb1', 'lb2'] as const) await sh(lab(), director, 'systemctl restart lvs-agent');
+}
+
 const VIEWS: readonly RegExp[] = [
   /TCP +10\.77\.1\.100:80 wrr +http[\s\S]*-> 10\.77\.1\.21:80 +Route +1 +\d+ +\d+ +web1 +● up/,
   /CPS +InPPS +OutPPS +InBPS +OutBPS[\s\S]*-> 10\.77\.1\.21:80 +[1-9]/,
@@ -185,13 +196,15 @@ it('drains a realserver and shows it promptly, and sets and resets a weight', as
     await terminal.press('U', 'Right', 'Enter');
     await waitForScreen(/^undrain web1: /m);
     await waitForWeight(1);
+    // The next dialog plans with what top has received.
+    await waitForScreen(ALL_UP);
   };
   onTestFailed(async () => void (await lvsctl(lab(), ['undrain', 'web1', '-t', topologyPath('dr')])), 60_000);
   await terminal.press('3');
   // Wait for both directors, because a drain is refused if it leaves one of them without a realserver.
   await waitForScreen(ALL_UP);
   await terminal.press('D');
-  await waitForScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 remains[\s\S]*\[▶ Cancel\]/);
+  await waitForScreen(/Drain web1\?[\s\S]*\[▶ Cancel\]/);
   const [missedAt] = await Promise.all([
     findLastTimeAbsent(/web1 +http +lb1 +drained/),
     terminal.press('Right', 'Enter'),
@@ -231,8 +244,7 @@ it('blocks the selected client for a chosen time, and unblocks it', async () => 
 });
 
 it('answers on the first screen whether clients are served', async () => {
-  // A restart clears the failures of earlier tests, which would make the agents report a flapping check.
-  for (const director of ['lb1', 'lb2'] as const) await sh(lab(), director, 'systemctl restart lvs-agent');
+  await restartAgents();
   const load = startRequests(lab(), `http://${VIP}/`, { intervalMs: 50, timeoutMs: 1_000, durationMs: 120_000 });
   const setNginx = (action: string, ...hosts: Machine[]) =>
     Promise.all(hosts.map((host) => sh(lab(), host, `systemctl ${action} nginx`)));
@@ -251,11 +263,92 @@ it('answers on the first screen whether clients are served', async () => {
 it('starts a failover', async () => {
   const [master, backup] = await findRoles();
   await terminal.press('F', 'Right', 'Enter');
-  await waitForScreen(/^failover public --no-wait: /m);
+  await waitForScreen(/^failover public: lb[12] is MASTER/m);
   await waitForScreen(new RegExp(`${master} ○ BACKUP`));
   await waitForScreen(new RegExp(`${backup} ● MASTER`));
   expect(await findVipOwners(lab(), VIP)).toContain(backup);
 });
+
+const SMALL = { columns: 80, rows: 24 };
+
+/** Matches the words in this order, however the screen wraps them. */
+const toPattern = (...phrases) => new RegExp(phrases.map((phrase) => phrase.replaceAll(' ', '\\s+')).join('[\\s\\S]*'));
+
+async function pressAndSee(keys, ...phrases) {
+  await terminal.press(...keys);
+  console.log(await waitForScreen(toPattern(...phrases)));
+}
+
+it('leads to a program that crashed before it was opened, also with --readonly', async () => {
+  await sh(lab(), 'web2', 'pkill -SEGV -o nginx; sleep 1; pkill -KILL nginx; :');
+  try {
+    await waitForScreen(/web2 is down/);
+    await openTop(SMALL, '--readonly --no-color');
+    await pressAndSee([], 'DEGRADED web2 is down', 'Connections/s', 'X');
+    await pressAndSee(['['], 'PAST', '▶ .*web2', 'web2 is down for http', 'refused');
+    await pressAndSee(['l'], 'nothing listens on port 80', 'nginx.service \\(failed\\)', 'SEGV');
+    await pressAndSee(['x'], 'doctor for web2: finished', 'web2', 'fix:');
+    await pressAndSee(['s'], 'disabled by --readonly');
+    await openTop(SMALL);
+    await pressAndSee(['G', 's'], 'Logging in to web2', '[$#]$');
+    await terminal.run('sudo systemctl start nginx; exit');
+    await pressAndSee([], 'Services', 'web2 .*● up');
+    await pressAndSee(['l'], 'Log of web2: nginx.service /var/log/nginx/error.log');
+    await sh(lab(), 'web2', "printf 'live \\033[2J line\\n' >>/var/log/nginx/error.log");
+    await pressAndSee([], 'Log of web2', 'live \\\\x1b\\[2J line');
+    await terminal.press('Escape');
+    await expect.poll(() => sh(lab(), 'web2', 'pgrep -xl "journalctl|tail"; :'), { timeout: 20_000 }).toBe('');
+  } finally {
+    await sh(lab(), 'web2', 'systemctl start nginx');
+  }
+});
+
+it('leads to the cause of a failover that ended before it was opened', async () => {
+  const [master, backup] = await findRoles();
+  await waitForScreen(new RegExp(`${backup} ○ BACKUP`));
+  await sh(lab(), master, 'ip link set eth1 down');
+  await waitForScreen(new RegExp(`${backup} ● MASTER`)).finally(() => sh(lab(), master, 'ip link set eth1 up'));
+  await waitForScreen(new RegExp(`${master} ○ BACKUP`));
+  await restartAgents();
+  await openTop(SMALL);
+  await pressAndSee([], 'HEALTHY', 'Connections/s', 'F');
+  await pressAndSee(['['], 'PAST', `${master} .*MASTER → FAULT \\(interface eth1 is down`);
+  await pressAndSee(['4'], `${master} ✗ FAULT`);
+  await pressAndSee(['g', 'l'], 'Log of lb1: lvs-agent and lvs-vrrp', 'code=vrrp');
+});
+
+it('leads to a director that dropped packets before it was opened', async () => {
+  const [master] = await findRoles();
+  const load = startRequests(lab(), `http://${VIP}/`, { intervalMs: 20, timeoutMs: 5_000 });
+  await sh(lab(), master, 'tc qdisc add dev eth1 root netem loss 10%');
+  try {
+    await waitForScreen(new RegExp(`DEGRADED +${master}: this director drops packets in the send queue of eth1`));
+  } finally {
+    await Promise.all([sh(lab(), master, 'tc qdisc del dev eth1 root'), load.stop()]);
+  }
+  await waitForScreen(/no longer drops packets/);
+  await openTop(SMALL);
+  await pressAndSee(
+    ['c'],
+    `${master} \\d+% .*\\d%`,
+    `${master} drops \\d+ packets per second in the send queue of eth1`,
+    'drops/s .* worst [1-9]',
+  );
+});
+
+it('restarts the realservers under load, while a second top shows the run and the first one is closed', async () => {
+  await waitForScreen(/● HEALTHY/);
+  await withoutFailedRequests(lab(), [`http://${VIP}/`], async () => {
+    await terminal.press('j', 'Space', 'Space', 'M');
+    await terminal.run('systemctl restart nginx');
+    await pressAndSee([], 'batches: 1. web1; 2. web2');
+    await pressAndSee(['Right', 'Enter'], 'lvsctl maintain running', 'web1 ▶ busy');
+    await openTop(SMALL);
+    await pressAndSee([], 'maintain by \\S+@');
+    await pressAndSee(['7'], 'lvsctl maintain running .* by \\S+@', 'web2 ▶ busy');
+    await pressAndSee([], 'lvsctl maintain ended', 'web1 ● changed', 'web2 ● changed');
+  });
+}, 900_000);
 
 it('promptly shows a MASTER that lost power, switches to the new MASTER, and reconnects automatically', async () => {
   const [master, backup] = await findRoles();

@@ -1,15 +1,18 @@
 /** Upgrades a cluster of each earlier release under load. lb2 comes first, so the two releases also run side by side. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { statusDocument } from '../../src/model/status/status-json-output.ts';
 import { getMacAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import type { RELEASED_COMMITS } from '../compatibility/released.ts';
 import { buildReleasedLvsctl } from '../compatibility/released-package.ts';
 import { readWithDefaultTiming } from '../example-text.ts';
+import { LVSCTL } from '../scenarios/lvsctl-process.ts';
+import { Terminal } from '../scenarios/terminal.ts';
 import {
   findArpResponders,
   findVipOwners,
@@ -158,6 +161,22 @@ describe.each(['0.6.0', '0.17.0', '0.27.0'] as const)('release %s and this relea
   }, 900_000);
 
   it('fail over both ways', () => expectLosslessFailovers(release));
+
+  it('are both in top, which says what the older agent lacks', async () => {
+    const terminal = new Terminal();
+    onTestFinished(() => terminal.close());
+    await terminal.open({ columns: 80, rows: 24 });
+    await terminal.run(`${LVSCTL} top ${path} -i ${lab().paths.inventory}`);
+    for (const [keys, expected] of [
+      [[], `lb1 ● live  lb2 ● live.*web1.*The agent on lb1 \\(${release}\\) is too old for the last hour`],
+      [['c'], `lb1 +\\? .*lb2 +\\d+% .*lb1: lvs-agent ${release} reports no load`],
+      [['l'], 'Log of lb1: lvs-agent.*code='],
+      [['1', 'Left'], 'lb1 \\? no record  lb2 ○ past.*web1'],
+    ]) {
+      await terminal.press(...keys);
+      await expect.poll(() => terminal.screen(), { timeout: 60_000 }).toMatch(new RegExp(expected, 's'));
+    }
+  });
 
   // Release 0.6.0 has no resync.
   if (release !== '0.6.0')

@@ -52,8 +52,17 @@ const state = agentState({
       since: 1,
       lastError: null,
       latencyMs: 1,
+      loss: 0,
+      usualLatencyMs: 1,
+      worstLatencyMs: 2,
     },
   ],
+  load: {
+    cpu: { cores: 2, busy: 0.1, busiestCore: 0.2 },
+    drops: [{ cause: 'backlog', total: 0, perSecond: 0 }],
+    connections: { entries: 1, buckets: 8 },
+    conntrack: { entries: 1, limit: 8 },
+  },
 });
 const processUsage = { cpuSeconds: 1, residentBytes: 2, openFiles: 3 };
 
@@ -100,6 +109,10 @@ const session = (director, name, value) => [
   formatSeries(director, `lvs_bgp_${name}`, 'router="edge"'),
   `${value}x2880`,
 ];
+const check = (director, name, value) => [
+  formatSeries(director, `lvs_check_${name}`, 'service="http",realserver="web1"'),
+  `${value}x2880`,
+];
 const withdrawn = (director) => [
   announcement(director, 'announced', 0),
   announcement(director, 'packets_per_second', 0),
@@ -127,6 +140,12 @@ function buildClusterSeries(change: Series = []): { series: string; values: stri
       [formatSeries(item, 'lvs_config_generation'), '3x2880'],
       [formatSeries(item, 'lvs_vrrp_state', 'vrrp_instance="public",state="FAULT"'), '0x2880'],
       [formatSeries(item, 'lvs_alarms'), '0x2880'],
+      [formatSeries(item, 'lvs_director_dropped_packets_total', 'cause="receive"'), '0+30x2880'],
+      ...['director_busiest_core', 'conntrack_fill', 'connection_table_fill'].map((name) => [
+        formatSeries(item, `lvs_${name}_ratio`),
+        '0.5x2880',
+      ]),
+      ...['loss_ratio', 'usual_latency_seconds'].map((name) => check(item, name, 0.01)),
       ...['announced', 'min_directors'].map((name) => announcement(item, name, 1)),
       ...['packets_per_second', 'connections_per_second'].map((name) => announcement(item, name, 50)),
       announcement(item, 'standby', 0),
@@ -156,6 +175,7 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsSecondWriter: [[formatSeries('lb1', 'lvs_service_second_writers', 'service="http"'), '1x2880']],
   LvsRealserverDown: [
     [formatSeries('lb1', 'lvs_realserver_verdict', 'service="http",realserver="web1",verdict="down"'), '1x2880'],
+    check('lb1', 'loss_ratio', 1),
   ],
   LvsTableDiffers: [[formatSeries('lb1', 'lvs_ipvs_in_sync'), '0x2880']],
   LvsConfigDiffers: [[formatSeries('lb1', 'lvs_config_generation'), '4x2880']],
@@ -176,6 +196,12 @@ const FAULTS_BY_ALERT: Readonly<Record<string, Series>> = {
   LvsBfdDown: [session('lb1', 'bfd_up', 0)],
   LvsNoShare: [announcement('lb1', 'packets_per_second', 0)],
   LvsForgottenWithdrawal: withdrawn('lb1'),
+  LvsDropsPackets: [[formatSeries('lb1', 'lvs_director_dropped_packets_total', 'cause="receive"'), '0+600x2880']],
+  LvsCpuBusy: [[formatSeries('lb1', 'lvs_director_busiest_core_ratio'), '0.97x2880']],
+  LvsConntrackFull: [[formatSeries('lb1', 'lvs_conntrack_fill_ratio'), '0.9x2880']],
+  LvsConnectionTableFull: [[formatSeries('lb1', 'lvs_connection_table_fill_ratio'), '1.2x2880']],
+  LvsCheckLoss: [check('lb1', 'loss_ratio', 0.2)],
+  LvsCheckSlow: [check('lb1', 'usual_latency_seconds', 2)],
 };
 
 it('each alert fires for its own fault and for no other', async () => {

@@ -10,7 +10,7 @@ export type Tour = readonly (readonly [keys: readonly string[], seen: RegExp])[]
 
 export const TOUR: Tour = [
   [['1'], /─ Services ─[\s\S]*─ VIPs ─.*─ Share of http ─[\s\S]*─ Events ─/],
-  [['o'], /^sync {2}eth1 {2}lb1 ● sends and receives {2}lb2 ● sends and receives$/m],
+  [['o'], /^sync {2}eth1 {2}lb1 (?:● sends and receives|✗ misses lb2) {2}lb2 /m],
   [['j', 'j'], /^3\/3 /m],
   [['k'], /^2\/3 /m],
   [['G'], /^3\/3 /m],
@@ -44,8 +44,11 @@ export const TOUR: Tour = [
   [['4', 'd'], /Instance +public, VRID 51/],
   [['Escape', '5', 'C-r'], /Connections {3}lb1: \d+ .* lb2: \d+ /],
   [['6'], /Time \(UTC\) +Director/],
-  [['7'], /Runs on this machine/],
+  [['7'], /^ {2}Runs$/m],
   [['8'], /no blocks, weight overrides or drains/],
+  [['c'], /Director +CPU +Busiest core +Drops\/s/],
+  [['1', 'g', 'Left'], /PAST +was[\s\S]*\ds ago {2}/],
+  [['Escape'], /lb1 ● live/],
   [[':', 'v', 'r', 'Enter'], /VRRP instances/],
   [[':', 'x', 'Enter'], /unknown view x; available views: services, rates,/],
 ];

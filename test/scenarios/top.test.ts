@@ -1,6 +1,6 @@
 /** Tests the built `lvsctl top` in a real terminal, over SSH, against two agents with fake kernels. */
 import { randomInt } from 'node:crypto';
-import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
@@ -98,7 +98,7 @@ describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
   it('drains and undrains after a confirmation that defaults to Cancel, but not with --readonly', async () => {
     await start();
     await terminal.press('j', 'D');
-    await expectScreen(/Drain web1\?[\s\S]*http: weight 2 of 3 remains, 1 needed: enough[\s\S]*\[▶ Cancel\]/);
+    await expectScreen(/Drain web1\?[\s\S]*web1: 0 active[\s\S]*\[▶ Cancel\]/);
     await terminal.press('Enter', 'j');
     await expectScreen(/^3\/3 /m);
     expect(await lb1.agent.weights()).toBe(SERVING);
@@ -106,11 +106,12 @@ describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
     await expectScreen(/web1 +drained/);
     for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(DRAINED);
     await expectScreen(/^drain web1: /m);
-    await terminal.press('j', 'W', '0', 'Enter', 'Right', 'Enter');
-    await expectScreen(/^drain web2 --service http: nothing was drained/m);
-    await terminal.press('k');
+    await terminal.press('j', 'W', '0', 'Enter');
+    await expectScreen(/Refused: .*service http[\s\S]*│ \[▶ Cancel\] +│/);
+    await terminal.press('Enter', 'k');
     await terminal.press('U', 'Right', 'Enter');
     for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING);
+    await expectScreen(/web1 +● up/);
     await terminal.press('W', '7', 'Enter', 'Right', 'Enter');
     for (const { agent } of both)
       await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING.replace('1 ', '7 '));
@@ -126,6 +127,24 @@ describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
     await expectScreen(/operations are disabled by --readonly/);
     expect(await terminal.screen()).toMatch(/^[\n -~]*$/);
     expect(await terminal.screenWithColors()).not.toContain('\x1b[3');
+  });
+
+  it('opens a shell and returns from it, and shows a run from another machine', async () => {
+    await start();
+    await terminal.press('c', 's');
+    await expectScreen(/Logging in to lb1/);
+    // The agent's folder is at this path only behind the sshd of lb1.
+    const events = [{ at: 1, host: 'web1', what: 'draining \x1b[2J', finish: null }];
+    const run = { id: '1000-7', command: 'maintain', who: 'ann@desk', seq: 1, events, end: null };
+    writeFileSync(join(lb1.agent.folder, 'run'), `99999999999 ${JSON.stringify(run)}\n`);
+    await terminal.run('cd /run/lvs-agent && mkdir runs && mv run runs/1000-7.json && echo moved $((6 * 7))');
+    await expectScreen(/moved 42/);
+    expect(await terminal.screen()).not.toContain('live');
+    await terminal.run('exit');
+    await expectScreen(/lb1 ● live[\s\S]*Load of the directors/);
+    await terminal.press('7');
+    await expectScreen(/lvsctl maintain +running .* by ann@desk\n +web1 +▶ busy .* draining \\x1b\[2J/);
+    rmSync(join(lb1.agent.folder, 'runs'), { recursive: true });
   });
 
   it('redraws correctly after 20 resizes, including 1×1', async () => {

@@ -331,6 +331,7 @@ export class Director {
         hasConnections: ([vip]) =>
           cluster.settings.hasClients && this.holds(vip) && cluster.getProxyState(this) !== 'dead',
       },
+      readLoadCounters: () => ({ cores: [], drops: [], connectionBuckets: null, conntrack: null }),
       hasNeighbours: (segment) => cluster.network.connects(this.name, 'router', segment),
       resolveMacs: async (addresses) => {
         const answering = cluster.directors.filter(

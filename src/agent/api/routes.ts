@@ -15,7 +15,9 @@ import type { Components } from '../supervisor/components.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SupervisorSystem } from '../supervisor/system.ts';
 import { DEFAULT_HOLD_MS, holdRequestSchema, releaseRequestSchema } from '../vrrp/files/hold-schema.ts';
+import type { ApiRequest, ApiResponse } from './api-message.ts';
 import { addBlocks, removeBlocks } from './block-routes.ts';
+import { getEarlierState, getHistory } from './history-routes.ts';
 import { STREAM_INTERVAL_MS, streamState } from './state-stream.ts';
 import { announce, withdraw } from './withdrawal-routes.ts';
 
@@ -26,22 +28,6 @@ const MAX_REASON_LENGTH = 1_000;
 
 type ApiContext = SupervisorSystem & Pick<Components, keyof Components> & { readonly supervisor: Supervisor };
 
-export interface ApiRequest {
-  readonly method: string;
-  readonly url: URL;
-  readonly body: unknown;
-}
-
-export type ApiResponse =
-  | { readonly json: unknown }
-  /** A body that is sent unchanged, with the given media type. */
-  | { readonly text: string; readonly type: string }
-  /**
-   * A response that is a stream of JSON lines. The stream lasts until `end` is called or the client disconnects.
-   * `stream` returns a function that stops the stream.
-   */
-  | { readonly stream: (write: (line: unknown) => void, end: () => void, isBehind: () => boolean) => () => void };
-
 type Handler = (agent: ApiContext, request: ApiRequest) => Promise<ApiResponse> | ApiResponse;
 
 const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
@@ -49,6 +35,8 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/state/stream': { GET: getStateStream },
   '/v1/connections': { GET: async ({ reportConnections }) => ({ json: await reportConnections() }) },
   '/v1/events': { GET: getEvents },
+  '/v1/history': { GET: getHistory },
+  '/v1/history/state': { GET: getEarlierState },
   '/v1/metrics': {
     GET: ({ supervisor }) => ({ text: supervisor.metrics(), type: EXPOSITION_TYPE }),
   },

@@ -10,6 +10,7 @@ const STATUS_BY_CODE = {
   unknown_service: 404,
   unknown_realserver: 404,
   unknown_announcement: 404,
+  no_history: 404,
   method_not_allowed: 405,
   stale_generation: 409,
   no_trial: 409,

@@ -21,6 +21,7 @@ import { Trackers } from '../failover/trackers.ts';
 import { VrrpClient, type VrrpClientOptions } from '../failover/vrrp-client.ts';
 import { listMasterVips, VrrpRequests } from '../failover/vrrp-requests.ts';
 import { HostMonitor } from '../host/host-monitor.ts';
+import { LoadMonitor } from '../host/load-monitor.ts';
 import { SysctlMonitor } from '../host/sysctl-monitor.ts';
 import { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import { ConnectionResetter } from '../ipvs/connection-resetter.ts';
@@ -74,6 +75,7 @@ export class Components {
   readonly handOvers: HandOverManager;
   readonly temporarySysctls: TemporarySysctls;
   readonly hostMonitor: HostMonitor;
+  readonly loadMonitor: LoadMonitor;
   readonly localDelivery: LocalDelivery;
   readonly servedListeners: ServedListeners;
   readonly announcer: Announcer;
@@ -96,6 +98,7 @@ export class Components {
       options,
       new SysctlMonitor(options, (name) => this.temporarySysctls.readPermanent(name)),
     );
+    this.loadMonitor = new LoadMonitor(options);
     const { apply, onTrial, onActivated } = events;
     this.activeConfig = new ActiveConfig({ ...options, apply, onTrial, onActivated });
     this.servedListeners = new ServedListeners(options, stateFolder);

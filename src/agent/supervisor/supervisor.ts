@@ -15,6 +15,7 @@ import type { Transition } from '../notify/state-changes.ts';
 import { pause } from '../runtime/pause.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 import { Components, type EventHandlers } from './components.ts';
+import { HistoryRecorder } from './history/history-recorder.ts';
 import { StateCollector } from './report/state-collector.ts';
 import type { SupervisorSystem } from './system.ts';
 
@@ -28,6 +29,7 @@ const VRRP_SHUTDOWN_POLL_MS = 20;
 export class Supervisor {
   readonly system: SupervisorSystem;
   readonly components: Components;
+  readonly history: HistoryRecorder;
   readonly #stateCollector: StateCollector;
   /** The configuration that the components were last given. */
   #configured: StoredConfig | null = null;
@@ -51,10 +53,12 @@ export class Supervisor {
       vrrp: this.#createVrrpHandlers(),
     });
     this.#stateCollector = new StateCollector(this.components, system);
+    this.history = new HistoryRecorder(system, this.components, () => this.state());
   }
 
   async start(): Promise<void> {
     const { activeConfig, peerSync, ipvsController, notifications, vrrpClient } = this.components;
+    this.history.start();
     const isReturn = activeConfig.load();
     const { stored } = activeConfig;
     this.#configureComponents(stored);
@@ -89,6 +93,7 @@ export class Supervisor {
       isPermanent && this.components.hostMonitor.firewall.close(),
       isPermanent && this.#waitForLastSyncMessage(),
     ]);
+    this.history.stop();
   }
 
   /**
@@ -227,6 +232,7 @@ export class Supervisor {
     this.components.notifications.checkConditions();
     roles.updateReadiness();
     this.#updateTrial();
+    this.history.update();
   }
 
   #shareWriters(): void {

@@ -16,6 +16,7 @@ import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { HostAccess } from '../kernel/host-access.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
+import type { ReadLoadCounters } from '../kernel/load-counters.ts';
 import type { findLocalInterfaces } from '../kernel/local-addresses.ts';
 import type { HasNeighbours, ResolveMacs } from '../kernel/neighbours.ts';
 import type { Datagrams } from '../kernel/peer-udp-sockets.ts';
@@ -40,6 +41,7 @@ export interface SupervisorKernel {
   readonly conntrack: Conntrack;
   readonly syncNetwork: SyncNetwork;
   readonly hasNeighbours: HasNeighbours;
+  readonly readLoadCounters: ReadLoadCounters;
   readonly clientTraffic: ClientTraffic;
   readonly announcementNetwork: AnnouncementNetwork;
   readonly datagrams: Datagrams;

@@ -241,7 +241,7 @@ async function executeDestroy(
     if (only !== null) requireHostsUnused(now, listHostsWithChanges(plans), empty);
   };
   const { ended, hosts } = await runUnderLock(
-    { ...snapshot, why, absent: [], lockWaitMs, recheck },
+    { ...snapshot, why, absent: [], lockWaitMs, recheck, removesAgents: true },
     output,
     async (run) => ({
       ended: await destroyHosts(run, snapshot.config, only),

@@ -6,22 +6,14 @@
 
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RunEvent } from '../../model/status/run-summary.ts';
 import { getStateFolder } from '../state-folder.ts';
 
-export interface RunEvent {
-  /** The time of the event, in milliseconds since the Unix epoch. */
-  readonly at: number;
-  /** The host name, or null for an event about the whole run. */
-  readonly host: string | null;
-  readonly what: string;
-  /** The host's final status, or null while the work on the host is in progress. */
-  readonly finish: string | null;
-}
-
 export interface RunRecord {
-  /** The run ID, which consists of the start time and the process ID, such as `1766118000000-4711`. */
+  /** The start time and the process ID, such as `1766118000000-4711`. */
   readonly id: string;
   readonly command: string;
+  /** `host` is null in an event about the whole run, and `finish` is null while the work is in progress. */
   readonly events: readonly RunEvent[];
   readonly isRunning: boolean;
 }
@@ -29,34 +21,49 @@ export interface RunRecord {
 /** The number of run logs to keep. Older logs are deleted. */
 const MAX_RUNS = 30;
 
-let logFile: string | null = null;
-const lastEventByHost = new Map<string, Omit<RunEvent, 'at'>>();
+let own: { readonly id: string; readonly command: string; failure?: string; file?: string } | null = null;
+const lastEventByHost = new Map<string, RunEvent>();
 
 /** Only a bundled build logs, which keeps the tests out of the history that `lvsctl top` shows. */
 export function logRun(event: Omit<RunEvent, 'at'>): void {
   if (process.env['LVSCTL_VERSION'] === undefined) return;
+  if (own === null) {
+    const command = process.argv.slice(2).find((word) => /^[a-z]+$/.test(word)) ?? 'lvsctl';
+    own = { id: `${Date.now()}-${process.pid}`, command };
+    process.once('exit', finishAll);
+  }
+  const timed = { at: Date.now(), ...event };
+  if (event.host !== null) lastEventByHost.set(event.host, timed);
   try {
-    logFile ??= createLogFile();
-    if (event.host !== null) lastEventByHost.set(event.host, event);
-    appendFileSync(logFile, `${JSON.stringify({ at: Date.now(), ...event })}\n`, { mode: 0o600 });
+    own.file ??= createLogFile(`${own.id}-${own.command}.ndjson`);
+    appendFileSync(own.file, `${JSON.stringify(timed)}\n`, { mode: 0o600 });
   } catch {
     // Ignore write errors: a full disk must not stop `lvsctl apply`.
   }
 }
 
-function createLogFile(): string {
+/** Gives the cause that the log ends with if the command fails. */
+export function noteRunFailure(message: string): void {
+  if (own !== null) own.failure = message;
+}
+
+/** Returns the run of this process with the latest event of each host, or null if it has logged nothing. */
+export function getOwnRun(): (Omit<RunRecord, 'isRunning'> & { readonly failure?: string }) | null {
+  return own && { ...own, events: [...lastEventByHost.values()] };
+}
+
+function createLogFile(name: string): string {
   const folder = join(getStateFolder(), 'runs');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const old of readdirSync(folder).toSorted().slice(0, -MAX_RUNS)) rmSync(join(folder, old), { force: true });
-  const command = process.argv.slice(2).find((word) => /^[a-z]+$/.test(word)) ?? 'lvsctl';
-  process.once('exit', finishAll);
-  return join(folder, `${Date.now()}-${process.pid}-${command}.ndjson`);
+  return join(folder, name);
 }
 
 /** Some commands do not report each host, so after a success all unfinished hosts count as successful. */
 function finishAll(exitCode: number): void {
-  if (exitCode !== 0) return;
-  for (const event of lastEventByHost.values()) if (event.finish === null) logRun({ ...event, finish: 'good' });
+  if (exitCode !== 0) logRun({ host: null, what: own?.failure ?? `exit code ${exitCode}`, finish: 'bad' });
+  else
+    for (const { host, what, finish } of lastEventByHost.values()) if (!finish) logRun({ host, what, finish: 'good' });
 }
 
 /** Returns the logged runs, newest first. */

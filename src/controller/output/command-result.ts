@@ -1,4 +1,5 @@
 /** Derives the exit code, the JSON fields `ended` and `why`, and the last message of a command from its problems. */
+import { noteRunFailure } from './command-progress-log.ts';
 import { compareOutcomes, type ExitCode, type Outcome, toExitCode } from './exit-code.ts';
 import type { Output } from './output.ts';
 
@@ -18,6 +19,7 @@ export function finishCommand(output: Output, problems: readonly CommandProblem[
     for (const hint of hints) output.note(`hint: ${hint}`);
   }
   const worst = sorted.at(-1);
+  if (worst !== undefined) noteRunFailure(worst.message);
   const ended = worst?.kind ?? 'done';
   output.document({ ...document, ended, why: worst?.why ?? worst?.message ?? null });
   return toExitCode([ended]);

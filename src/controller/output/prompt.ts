@@ -76,12 +76,17 @@ export function promptSecret(
   input: KeyInput = process.stdin,
   show: (text: string) => unknown = (text) => process.stderr.write(text),
 ): Promise<string | null> {
+  return runOnTerminal(() => readSecret(question, input, show));
+}
+
+/** Gives `work` the screen and the keyboard, after the earlier callers. */
+export function runOnTerminal(work: () => Promise<string | null>): Promise<string | null> {
   const answer = promptQueue.then(async () => {
-    let typed: string | null = null;
+    let result: string | null = null;
     await releaseTerminal(async () => {
-      typed = await readSecret(question, input, show);
+      result = await work();
     });
-    return typed;
+    return result;
   });
   promptQueue = answer.catch(() => {});
   return answer;

@@ -1,4 +1,5 @@
 /** Prints the error that ended a command, and maps the error to an exit code. */
+import { noteRunFailure } from './command-progress-log.ts';
 import { EXIT, type ExitCode } from './exit-code.ts';
 import { createOutput, type Output } from './output.ts';
 
@@ -23,6 +24,7 @@ export function isExpectedError(error: unknown): error is ExpectedError {
 /** Prints the error and its hints on stderr, with a stack trace only for -vv. Returns the exit code. */
 export function reportError(error: unknown, output: Output): ExitCode {
   if (isExpectedError(error)) {
+    noteRunFailure(error.message);
     output.error([error.message, ...error.hints].join('\n  '));
     if (output.verbosity >= 2) output.detail(formatStack(error));
     return error.code;

@@ -2,8 +2,10 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import { hasCapability } from '../../model/status/capabilities.ts';
 import { isRead, isUnread, type UnreadDirector } from '../../model/status/director-view.ts';
 import type { AgentEvent } from '../../model/status/event.ts';
+import { type HistorySample, historyLine } from '../../model/status/load-state.ts';
 import type { Connect, Connection } from '../transport/ssh/connection.ts';
 import { AgentClient } from './agent-client/client.ts';
 import { readDirector } from './read-director.ts';
@@ -13,6 +15,7 @@ export type LiveUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
   /** The director's state is not available. */
   | { readonly type: 'silent'; readonly view: UnreadDirector }
+  | { readonly type: 'samples'; readonly director: string; readonly samples: readonly HistorySample[] }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
 export interface LiveOptions {
@@ -113,8 +116,11 @@ export class LiveDirector {
       const stall = setTimeout(() => void this.#reportIfHung(connection, signal), everyMs + STALL_MS);
       // The state stream reports the same failure.
       this.#streamEvents(client, signal).catch(() => undefined);
+      let isFirst = true;
       try {
         for await (const state of client.states(everyMs, signal)) {
+          if (isFirst && hasCapability(state, 'history')) this.#streamSamples(client, signal).catch(() => undefined);
+          isFirst = false;
           watchdog.refresh();
           stall.refresh();
           this.#retryMs = MIN_RETRY_MS;
@@ -143,6 +149,11 @@ export class LiveDirector {
       this.#seq = event.seq;
       this.#options.onUpdate({ type: 'event', event });
     }
+  }
+
+  async #streamSamples(client: AgentClient, signal: AbortSignal): Promise<void> {
+    for await (const line of client.stream('/v1/history?follow', signal))
+      this.#options.onUpdate({ type: 'samples', director: this.name, samples: historyLine.parse(line).samples });
   }
 
   /**

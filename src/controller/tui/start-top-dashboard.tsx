@@ -3,10 +3,10 @@
 import { render, useApp } from 'ink';
 import { type ReactNode, useLayoutEffect } from 'react';
 import { EXIT } from '../output/exit-code.ts';
-import { shareTerminalWithPrompts, waitForPrompts } from '../output/prompt.ts';
+import { runOnTerminal, shareTerminalWithPrompts, waitForPrompts } from '../output/prompt.ts';
 import { App } from './components/app.tsx';
-import type { ClusterOperation } from './state/confirmation-dialogs.ts';
-import type { Effect } from './state/key-bindings.ts';
+import type { ClusterOperation } from './state/cluster-operation.ts';
+import type { Effect } from './state/key-result.ts';
 import type { Store } from './state/store.ts';
 
 export interface RunTopOptions {
@@ -18,6 +18,8 @@ export interface RunTopOptions {
    * Performs an operation on the cluster, such as a drain. The promise resolves to a one-line message about the result.
    */
   readonly executeOperation: (operation: ClusterOperation) => Promise<string>;
+  /** Runs a shell on the terminal. The promise resolves to a message if the login has failed. */
+  readonly openShell: (host: string) => Promise<string | null>;
 }
 
 const TICK_MS = 100;
@@ -32,18 +34,27 @@ export async function runTop({
   isScreenReader,
   refresh,
   executeOperation,
+  openShell,
 }: RunTopOptions): Promise<number> {
   let code: number = EXIT.success;
+  const showNote = (note: string | null): void => store.dispatch({ type: 'show-note', note });
+  let isInShell = false;
+  const runShell = async (host: string): Promise<void> => {
+    isInShell = true;
+    showNote(await runOnTerminal(() => openShell(host)));
+    isInShell = false;
+  };
   const runEffect = (effect: Effect, app: ReturnType<typeof useApp>): void => {
     if (effect.type === 'interrupt') code = EXIT.interrupted;
     if (effect.type === 'quit' || effect.type === 'interrupt') app.exit();
     else if (effect.type === 'suspend') void app.suspendTerminal(stopUntilForeground);
     else if (effect.type === 'refresh') refresh();
-    else void executeOperation(effect.operation).then((note) => store.dispatch({ type: 'show-note', note }));
+    else if (effect.type === 'execute') void executeOperation(effect.operation).then(showNote);
+    else if (!isInShell) void runShell(effect.host);
   };
   await waitForPrompts();
   const dashboard = (
-    <SharedWithPrompts>
+    <SharedWithPrompts store={store}>
       <App store={store} isAscii={isAscii} runEffect={runEffect} />
     </SharedWithPrompts>
   );
@@ -55,6 +66,8 @@ export async function runTop({
     isScreenReaderEnabled: isScreenReader,
   });
   const end = (signal: NodeJS.Signals): void => {
+    // Ctrl-C during the login of a shell is meant for ssh.
+    if (signal === 'SIGINT' && isInShell) return;
     code = signal === 'SIGINT' ? EXIT.interrupted : EXIT.success;
     instance.unmount();
   };
@@ -87,10 +100,13 @@ export async function runTop({
   }
 }
 
-/** Leaves the screen while an SSH login asks for a passphrase or a password. */
-function SharedWithPrompts({ children }: { readonly children: ReactNode }): ReactNode {
+/** Leaves the screen for a shell, and while an SSH login asks for a passphrase or a password. */
+function SharedWithPrompts({ store, children }: { readonly store: Store; readonly children: ReactNode }): ReactNode {
   const { suspendTerminal } = useApp();
-  useLayoutEffect(() => shareTerminalWithPrompts(suspendTerminal), [suspendTerminal]);
+  useLayoutEffect(
+    () => shareTerminalWithPrompts((work) => store.hideDuring(() => suspendTerminal(work))),
+    [store, suspendTerminal],
+  );
   return children;
 }
 

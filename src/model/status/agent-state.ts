@@ -10,6 +10,7 @@ import { blocksState } from './block-state.ts';
 import { findingSchema } from './finding-schema.ts';
 import { checkState, policyState, selfDrainState } from './health-state.ts';
 import { type destinationState, serviceState } from './ipvs-state.ts';
+import { directorLoad } from './load-state.ts';
 import { notifyState } from './notify-state.ts';
 import { openEnum } from './open-enum.ts';
 import { instanceState, type trackerState } from './vrrp-instance-state.ts';
@@ -221,6 +222,8 @@ export const agentState = z.object({
     .optional(),
   /** The last resync from each peer. Absent without connection sync, and before release 0.14.0. */
   resync: z.array(resyncState).optional(),
+  /** The averages of the last five seconds. Absent just after a start, and before release 0.37.0. */
+  load: directorLoad.optional(),
   checks: z.array(checkState),
   /** Quorum, fail-open and slow start state of each service. Older agents do not report it. */
   policies: z.array(policyState).optional(),

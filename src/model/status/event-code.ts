@@ -9,6 +9,9 @@ type EventKind = AgentEvent['kind'];
 /** Every event code and its meaning. */
 export const EVENT_CODES = {
   'agent.metrics_export_failed': 'The metrics port could not be opened, or the metrics textfile could not be updated.',
+  'agent.drops_started': 'The director has begun to drop packets.',
+  'agent.drops_ended': 'The director no longer drops packets.',
+  'agent.history_lost': 'The agent could not save the history that `top` shows when it stopped.',
   'agent.peer_lost':
     'The agent no longer receives peer sync messages (drains, weights and status) from another director.',
   'agent.peer_recovered':

@@ -21,6 +21,14 @@ export const checkState = z.object({
   failures: z.number().int().optional(),
   /** Duration of the last successful probe. */
   latencyMs: z.number().nullable(),
+  /**
+   * The share of the probes of the last 5 to 10 minutes that failed. Absent for a role check, before the first result,
+   * and before release 0.37.0.
+   */
+  loss: z.number().optional(),
+  /** The geometric mean and the maximum of the durations of the successful ones. Absent if there was none. */
+  usualLatencyMs: z.number().optional(),
+  worstLatencyMs: z.number().optional(),
   /** The weight that the check sets for the realserver (`sets_weight`). If absent, the configured weight applies. */
   weight: z.number().int().optional(),
   /**

@@ -11,6 +11,7 @@ import type {
 } from './agent-state.ts';
 import { buildBgpFamilies } from './bgp-metrics.ts';
 import { type DirectorView, isRead } from './director-view.ts';
+import { buildLoadFamilies } from './load-metrics.ts';
 import { buildStateSamples, buildTableFamilies, gauge, type Row } from './metric-tables.ts';
 import { listMasterFailures } from './notify-commands.ts';
 import type { NotifyState } from './notify-state.ts';
@@ -82,6 +83,7 @@ export function buildFamilies(fullState: AgentState, usage?: ProcessUsage): Metr
     ...buildTableFamilies(PROCESS, usage === undefined ? [] : [{ item: usage, labels: {} }]),
     ...buildTableFamilies(AGENT, [{ item: state, labels: {} }]),
     ...buildAgentFamilies(state),
+    ...buildLoadFamilies(state.load),
     ...buildInstanceFamilies(state.vrrp.instances),
     ...buildTableFamilies(INSTANCE, instances),
     ...buildTableFamilies(COMMAND, commands),
@@ -253,13 +255,14 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
     const value = Number(own.every(({ verdict }) => verdict === 'up'));
     return own[0] === undefined ? [] : [{ labels: buildRealserverLabels(own[0]), value }];
   });
-  const buildSamples = (read: (check: CheckState) => number | undefined): Sample[] =>
-    checks.flatMap((item) => {
+  const buildSamples = (read: (check: CheckState) => number | undefined, some = checks): Sample[] =>
+    some.flatMap((item) => {
       const value = read(item);
       return value === undefined ? [] : [{ labels: { ...buildRealserverLabels(item), check: item.check }, value }];
     });
   const flapping = buildSamples((check) => check.flapping?.falls);
   const latencies = buildSamples(({ latencyMs }) => (latencyMs === null ? undefined : latencyMs / 1000));
+  const measured = checks.length <= MAX_DESTINATIONS ? checks : checks.filter(({ loss }) => loss);
   const certificates = buildSamples(({ certificateUntil }) => certificateUntil && certificateUntil / 1000);
   return [
     gauge(
@@ -274,6 +277,21 @@ function buildCheckFamilies(checks: readonly CheckState[]): MetricFamily[] {
       flapping,
     ),
     gauge('lvs_check_latency_seconds', 'Duration of the last successful check.', latencies),
+    gauge(
+      'lvs_check_loss_ratio',
+      `Share of the probes of the last 5 to 10 minutes that failed. With more than ${MAX_DESTINATIONS} checks, only those with a loss have this metric and the next two.`,
+      buildSamples(({ loss }) => loss, measured),
+    ),
+    gauge(
+      'lvs_check_usual_latency_seconds',
+      'Geometric mean of the durations of the successful probes of the last 5 to 10 minutes.',
+      buildSamples(({ usualLatencyMs }) => usualLatencyMs && usualLatencyMs / 1000, measured),
+    ),
+    gauge(
+      'lvs_check_worst_latency_seconds',
+      'Duration of the slowest successful probe of the last 5 to 10 minutes.',
+      buildSamples(({ worstLatencyMs }) => worstLatencyMs && worstLatencyMs / 1000, measured),
+    ),
     gauge(
       'lvs_check_certificate_end_timestamp_seconds',
       'Unix time at which the TLS certificate of the realserver expires.',

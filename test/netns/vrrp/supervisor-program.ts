@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util';
 import { openAnnouncementNetwork } from '../../../src/agent/kernel/announcement-network.ts';
 import { openClientTraffic } from '../../../src/agent/kernel/client-traffic.ts';
+import { createLoadReader } from '../../../src/agent/kernel/load-counters.ts';
 import { createMacResolver, createNeighbourCheck } from '../../../src/agent/kernel/neighbours.ts';
 import { systemDatagrams } from '../../../src/agent/kernel/peer-udp-sockets.ts';
 import { openProbeSockets } from '../../../src/agent/kernel/probe-sockets.ts';
@@ -45,6 +46,7 @@ await runAgent(
     conntrack: new FakeConntrack(),
     syncNetwork: SILENT_SYNC_NETWORK,
     clientTraffic: openClientTraffic(rawio),
+    readLoadCounters: createLoadReader(rawio),
     hasNeighbours: createNeighbourCheck(rawio),
     announcementNetwork: openAnnouncementNetwork(rawio),
     resolveMacs: createMacResolver(rawio),

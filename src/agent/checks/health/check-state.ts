@@ -9,6 +9,7 @@
 
 import type { CheckTiming } from '../../../model/config/checks/shared-keys.ts';
 import { computeDampedRise, nextFlapCount } from './flap-damping.ts';
+import { addProbe, type RecentProbes } from './recent-probes.ts';
 import { type Doubt, updateUsualMs } from './suspects.ts';
 
 export type HealthStatus = 'up' | 'down' | 'unknown';
@@ -83,6 +84,8 @@ export interface CheckState {
   readonly denials?: number;
   /** How many probes have failed. Absent until one has. */
   readonly failures?: number;
+  /** Absent until there is a result. */
+  readonly recent?: RecentProbes;
   /** The weight set by the last successful probe (`sets_weight`), or null to use the configured weight. */
   readonly weight: number | null;
   /**
@@ -135,6 +138,7 @@ export function updateCheckState(
     ...state,
     ...getResultFields(state, result),
     ...countDenials(state, timing, result),
+    recent: addProbe(state.recent, result, endedMs),
     ranMs: startedMs,
     nextMs: regularMs,
   };

@@ -8,6 +8,7 @@ import type { CheckState } from '../../../model/status/agent-state.ts';
 import type { CheckState as ProbeState } from '../../checks/health/check-state.ts';
 import { computeDampedRise, isFlapping } from '../../checks/health/flap-damping.ts';
 import { describeProbe, NO_PROBES, type ProbePlan } from '../../checks/health/probes-from-config.ts';
+import { getLatencies, getLoss, type RecentProbes } from '../../checks/health/recent-probes.ts';
 
 export interface CheckSnapshot {
   readonly plan: ProbePlan;
@@ -90,7 +91,17 @@ function buildCheckState(
   if (weight !== null) state.weight = weight;
   if (certificateUntil !== undefined) state.certificateUntil = certificateUntil;
   if (flaps) state.flapping = describeFlapping(spec.timing, falls);
+  if (current.recent !== undefined) addStatistics(state, current.recent);
   return state;
+}
+
+function addStatistics(state: CheckState, recent: RecentProbes): void {
+  // A role check fails on every replica.
+  if (!state.role) state.loss = getLoss(recent);
+  const latencies = getLatencies(recent);
+  if (latencies === undefined) return;
+  state.usualLatencyMs = latencies.usualMs;
+  state.worstLatencyMs = latencies.worstMs;
 }
 
 function nameFailure(

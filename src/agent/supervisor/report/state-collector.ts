@@ -94,7 +94,9 @@ export class StateCollector {
     const { activeConfig, announcer, notifications, handOvers, temporarySysctls, sessions } = this.#components;
     const [{ trial, undone }, bgp, commands] = [activeConfig, announcer.state, notifications.commands.states];
     const [relays, lent, resync] = [handOvers.state, temporarySysctls.all, this.#components.resync.states];
+    const { load } = this.#components.loadMonitor;
     return {
+      ...(load && { load }),
       ...(relays.length > 0 && { relays }),
       ...(Object.keys(lent).length > 0 && { lent }),
       ...(trial && { trial: reportTrial(trial, toEpochMs) }),

@@ -1,10 +1,7 @@
 /** `lvsctl block`: makes every director drop the packets that a client sends to the balanced services. */
 import { Command, Option } from 'commander';
-import { getFamily } from '../../../model/address.ts';
-import { findBlockLimitProblem, findBlockObjections, MAX_BLOCKS } from '../../../model/config/block-policy.ts';
-import { type ClientNetwork, formatClientNetwork } from '../../../model/config/client-network.ts';
-import type { Config } from '../../../model/config/config.ts';
-import { getServiceFamily } from '../../../model/config/listeners.ts';
+import { findBlockLimitProblem, MAX_BLOCKS } from '../../../model/config/block-policy.ts';
+import { formatClientNetwork } from '../../../model/config/client-network.ts';
 import { toSingleLine } from '../../../model/single-line-text.ts';
 import type { ClusterBlock } from '../../../model/status/block-state.ts';
 import { buildBlockRows, collectBlocks } from '../../../model/status/blocks.ts';
@@ -22,7 +19,7 @@ import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { parseTimedChange, type TimedChangeOptions } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { buildDirectorResults, formatPartialScope, listDirectorProblems } from '../drain/render.ts';
-import { requireNetworks } from './networks.ts';
+import { checkNetworks, requireNetworks } from './networks.ts';
 
 interface BlockOptions extends ClusterOptions, TimedChangeOptions {
   readonly force?: boolean;
@@ -103,27 +100,6 @@ async function block(texts: readonly string[], options: BlockOptions): Promise<n
       warnings,
     });
   });
-}
-
-/**
- * @returns warnings about the networks
- * @throws Failure (policy) if a network must not be blocked
- */
-function checkNetworks(config: Config, networks: readonly ClientNetwork[], isForced: boolean): string[] {
-  const objections = findBlockObjections(config, networks);
-  const refusals = objections.filter(({ isForceable }) => !(isForced && isForceable));
-  if (refusals.length > 0) {
-    const hints = refusals.every(({ isForceable }) => isForceable) ? ['use --force to block anyway'] : [];
-    throw new Failure(EXIT.policy, `nothing was blocked: ${refusals.map(({ message }) => message).join('; ')}`, hints);
-  }
-  const served = new Set(config.services.map(getServiceFamily));
-  const unserved = new Set(networks.map(({ address }) => getFamily(address)).filter((family) => !served.has(family)));
-  return [
-    ...objections.map(({ message }) => message),
-    ...[...unserved].map(
-      (family) => `the topology has no IPv${family} service, so an IPv${family} block has no effect yet`,
-    ),
-  ];
 }
 
 function describeShortening({ network, owner, until: before }: ClusterBlock, until: number | null): string[] {

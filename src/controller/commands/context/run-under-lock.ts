@@ -19,6 +19,7 @@ import type { Connect, Connection, HostConnection } from '../../transport/ssh/co
 import { handleInterrupts, type Interrupt } from './interrupt-handler.ts';
 import { toLockFailure } from './lock-failure.ts';
 import { createLockHolder } from './operator-identity-and-prompt.ts';
+import { shareRun } from './share-run.ts';
 
 export interface LockedRunOptions extends ExcludedDirectors {
   /** The purpose of the run, shown to other runs that wait for the lock. */
@@ -40,10 +41,12 @@ export interface LockedRunOptions extends ExcludedDirectors {
   readonly lockWaitMs?: number | undefined;
   /** The interrupt handler of the enclosing run, such as a playbook. */
   readonly interrupt?: Interrupt;
+  /** Set if the work removes the folder in which the run would share its progress. */
+  readonly removesAgents?: true;
 }
 
 /** Locks all reachable directors, ends abandoned trials, reads the hosts again, and then runs `work`. */
-export async function runUnderLock<Result>(
+export async function runUnderLock<Result extends string | { readonly ended: string }>(
   options: LockedRunOptions,
   output: Output,
   work: (run: Run) => Promise<Result>,
@@ -55,9 +58,7 @@ export async function runUnderLock<Result>(
   const interrupt =
     options.interrupt ??
     handleInterrupts(() => progress.line('stopping after the current host; press Ctrl-C again to stop immediately'));
-  const endInterrupt = (): void => {
-    if (options.interrupt === undefined) interrupt.end();
-  };
+  const endInterrupt = options.interrupt === undefined ? interrupt.end : () => {};
   const holder = createLockHolder(why);
   const lock = await lockWithExcludedDirectors(
     options,
@@ -78,10 +79,12 @@ export async function runUnderLock<Result>(
   const mask = createRedactor(config);
   const warnings: string[] = [];
   let ended = 'done';
+  let failure: string | undefined;
+  const endSharing = shareRun(() => (options.removesAgents ? [] : directors));
   try {
     recordUnreadableHosts(hostSnapshots, journal);
     const now = await readUnderLock(options, (host, what) => progress.doing(host, what));
-    return await work({
+    const result = await work({
       shared: now.shared,
       hosts: now.hostSnapshots.flatMap((reading) =>
         'facts' in reading && !absent.includes(reading.target.wanted.host) ? [createHostRun(reading)] : [],
@@ -92,7 +95,7 @@ export async function runUnderLock<Result>(
       mask,
       emit: (event) => {
         const masked = event.type === 'failed' ? { ...event, message: mask(event.message) } : event;
-        if (event.type === 'failed') ended = 'failed';
+        if (masked.type === 'failed') [ended, failure] = ['failed', masked.message];
         journal.write(masked);
         if (event.type === 'warning') warnings.push(mask(event.message));
         showRunEvent(masked, progress);
@@ -100,6 +103,11 @@ export async function runUnderLock<Result>(
       signal: interrupt.signal,
       stopping: interrupt.stopping,
     });
+    failure ??= describeFailure(typeof result === 'string' ? result : result.ended);
+    return result;
+  } catch (error) {
+    failure = mask((error as Error).message);
+    throw error;
   } finally {
     journal.write({ type: 'end', ended: interrupt.stopping() ? 'stopped' : ended });
     journal.close();
@@ -107,8 +115,15 @@ export async function runUnderLock<Result>(
     // Warnings are printed last, so that the progress lines do not push them off the screen.
     for (const warning of warnings) output.warn(warning);
     endInterrupt();
+    await endSharing(failure);
     await lock.release();
   }
+}
+
+/** A run can fail without a failed host, for example in its verification. */
+function describeFailure(ended: string): string | undefined {
+  if (ended === 'done') return undefined;
+  return ended === 'stopped' ? 'it was interrupted' : 'it has failed; its output says why';
 }
 
 async function readUnderLock(

@@ -3,9 +3,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { listReadStates } from '../../../model/status/director-view.ts';
-import { getConfirmedConfig } from '../../../model/status/trial.ts';
 import {
-  listDrainTargets,
   type MaintainedHost,
   previewBatches,
   selectMaintenanceHosts,
@@ -25,21 +23,22 @@ import { type DirectorPool, withDirectorPool } from '../../reach/director-pool.t
 import { FatalHostError } from '../../reach/host-failure.ts';
 import { LockHeldError } from '../../reach/lock.ts';
 import { SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
-import { collectObjections, TIMEOUT_ACTIONS, UnknownNamesError } from '../../steps/drain/drain-plan.ts';
+import { TIMEOUT_ACTIONS, UnknownNamesError } from '../../steps/drain/drain-plan.ts';
 import { findMaintenanceDrains } from '../../steps/drain/maintenance-drains.ts';
 import { createRealserverOpener } from '../../steps/drain/realserver-sockets.ts';
-import { findMissingChecks, findMovedPeers, findOtherNames } from '../../steps/drain/unapplied-topology.ts';
 import { createHostsProgress } from '../../tui/host-progress-table.ts';
 import { createClusterAccess } from '../context/cluster-access.ts';
 import { handleInterrupts } from '../context/interrupt-handler.ts';
 import { toLockFailure } from '../context/lock-failure.ts';
 import { createLockHolder, getOperatorId } from '../context/operator-identity-and-prompt.ts';
+import { withSharedRun } from '../context/share-run.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { refuseNestedMaintenance } from './local-task.ts';
 import { finishMaintenance, formatDryRun, printLeftoverDrains } from './render.ts';
 import { type MaintainOptions, type MaintainSettings, parseMaintainOptions } from './settings.ts';
 import { createCommands, type WorkOptions } from './task-from-options.ts';
+import { findUnapplied } from './unapplied.ts';
 
 const EXAMPLES = `
 HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!web3'. For each batch, maintain:
@@ -201,7 +200,7 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
       printLeftoverDrains(output, findMaintenanceDrains(listReadStates(views)), []);
       throw toLockFailure(error, first);
     });
-    const unapplied = findUnapplied(cluster, states, hosts, options);
+    const unapplied = findUnapplied(cluster.config, states, hosts, Boolean(options.local));
     printLeftoverDrains(output, findMaintenanceDrains(states), unapplied.length > 0 ? [] : hosts);
     if (unapplied.length > 0) throw new Failure(EXIT.policy, `no maintenance was started: ${unapplied.join('; ')}`);
     if (options.check) return printDryRun(cluster, hosts, states, { ...options, ...settings, what: work.what }, output);
@@ -229,30 +228,10 @@ async function run(names: readonly string[], options: MaintainOptions): Promise<
     progress.end();
     return finishMaintenance(output, cluster.config.cluster, end);
   };
-  return withDirectorPool(cluster, workOn).finally(() => {
+  return withDirectorPool(cluster, (pool) => withSharedRun(pool, () => workOn(pool))).finally(() => {
     progress.end();
     interrupt.end();
   });
-}
-
-/** A local command may itself apply the topology. */
-function findUnapplied(
-  { config }: LoadedCluster,
-  states: readonly AgentState[],
-  hosts: readonly MaintainedHost[],
-  { local }: MaintainOptions,
-): string[] {
-  const targets = listDrainTargets(hosts);
-  const misnamed = collectObjections(states, (state) => findOtherNames(config, state, targets));
-  if (local) return misnamed;
-  const newest = Math.max(...states.map((state) => getConfirmedConfig(state).generation));
-  const selected = states.filter(({ director }) => hosts.some(({ name }) => name === director));
-  const outdated = selected
-    .filter((state) => state.config.generation < newest)
-    .map(({ director }) => `the configuration of ${director} is outdated; run lvsctl apply first`);
-  const moved = new Set(selected.flatMap((state) => findMovedPeers(config, state)));
-  const unchecked = collectObjections(states, (state) => findMissingChecks(config, state, targets));
-  return [...misnamed, ...outdated, ...moved, ...unchecked];
 }
 
 function translateUnknownNames<Result>(find: () => Result): Result {

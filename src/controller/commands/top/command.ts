@@ -1,23 +1,30 @@
-/** `lvsctl top`: a live full-screen view of the cluster, with keys to drain, set weights, block and fail over. */
+/** `lvsctl top`: a live full-screen view of the cluster and its last hour, with keys to find a cause and to act. */
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Command } from 'commander';
 import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
 import { getTypedSudoPassword } from '../../load/sudo-password.ts';
-import { readRuns } from '../../output/command-progress-log.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
+import { createOutput } from '../../output/output.ts';
 import { isUtf8Locale, shouldUseColor } from '../../output/style.ts';
 import { LiveDirector } from '../../reach/director-state-stream.ts';
 import { createLiveCluster } from '../../tui/data/live-cluster-state.ts';
+import { describeOldAgents } from '../../tui/data/timeline.ts';
 import { createTheme } from '../../tui/layout/theme.ts';
-import { Store } from '../../tui/state/store.ts';
+import { Store, type Verifier } from '../../tui/state/store.ts';
 import { createUiState, toPreferences } from '../../tui/state/ui-state.ts';
 import { findProblems } from './cluster-verifier.ts';
 import { startConnectionPoller } from './connection-poller.ts';
-import { executeOperation } from './execute-user-action.ts';
+import { OperationRunner } from './execute-user-action.ts';
+import { startHostInspector } from './host-inspector.ts';
+import { openShell } from './open-shell.ts';
+import { describeOwnCommand } from './own-command.ts';
+import { startPastLoader } from './past-loader.ts';
+import { planOperation } from './plan-operation.ts';
 import { getPreferencesPath, readPreferences, writePreferences } from './preferences-file.ts';
+import { startRunPoller } from './run-poller.ts';
 
 interface TopOptions extends ClusterOptions {
   readonly ascii?: boolean;
@@ -26,9 +33,9 @@ interface TopOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs, 8 overrides, 9 bgp, 0 vips.
-Without services, top opens on the VIPs with their trackers and notify commands.
-Press ? to list the keys.
+Views: 1 services, 2 rates, 3 realservers, 4 vrrp, 5 connections, 6 events, 7 runs, 8 overrides, 9 bgp, 0 vips,
+c directors. Without services, top opens on the VIPs with their trackers and notify commands.
+Press [ for the last incident, l for the log of a row's host, x for doctor, and ? to list all keys.
 
 Examples:
   lvsctl top topology.yaml
@@ -40,7 +47,7 @@ export function topCommand(): Command {
   return new Command('top')
     .description('Shows the services, rates, checks, VRRP, connections, events and runs of a cluster in a live view.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--readonly', 'monitor only: disable the keyboard shortcuts that change the cluster')
+    .option('--readonly', 'monitor only: disable the keys that change the cluster or open a shell')
     .option('--ascii', 'draw the screen with ASCII characters only')
     .option('--screen-reader', 'print plain lines for a screen reader (same as INK_SCREEN_READER=true)')
     .addHelpText('after', EXAMPLES)
@@ -49,9 +56,6 @@ export function topCommand(): Command {
       process.exitCode = await top({ ...globals, topology: topology ?? globals.topology });
     });
 }
-
-/** How often `lvsctl top` reads the progress of other lvsctl commands while it displays that progress. */
-const RUNS_POLL_INTERVAL_MS = 1_000;
 
 /** How much the heap may grow beyond the live objects, in percent, before the next garbage collection. */
 const HEAP_GROWING_PERCENT = 150;
@@ -70,7 +74,9 @@ function collectGarbage(): void {
 async function top(options: TopOptions): Promise<number> {
   checkTerminal();
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
-  const { config, targets, connect } = await openCluster(options, { needsSecrets: false });
+  const cluster = await openCluster(options, { needsSecrets: false });
+  const { config, targets, connect } = cluster;
+  const verify: Verifier = (views) => findProblems(config, views);
   const names = config.directors.map(({ name }) => name);
   const path = getPreferencesPath(config.cluster);
   const preferences = readPreferences(path);
@@ -85,10 +91,13 @@ async function top(options: TopOptions): Promise<number> {
       theme,
       connections: null,
       runs: [],
+      past: null,
+      output: null,
+      plan: (views, operation) => planOperation(config, views, operation),
       isReadonly: options.readonly ?? false,
     },
     now,
-    (views) => findProblems(config, views),
+    verify,
   );
   const directors = targets
     .filter(({ wanted }) => wanted.director !== null)
@@ -101,29 +110,47 @@ async function top(options: TopOptions): Promise<number> {
     );
   collectGarbage();
   for (const director of directors) void director.follow();
-  const unsubscribe = store.subscribe(() => {
-    for (const director of directors) director.setUpdateInterval(store.model().ui.everyMs);
-  });
+  const lvsctl = describeOwnCommand(options, getTypedSudoPassword());
+  const operations = new OperationRunner(lvsctl);
   const connections = startConnectionPoller(store, directors);
-  const runs = setInterval(() => {
-    if (store.model().ui.place.view === 'runs') store.set({ runs: readRuns() });
-  }, RUNS_POLL_INTERVAL_MS);
+  const stops = [
+    store.subscribe(() => {
+      for (const director of directors) director.setUpdateInterval(store.model().ui.everyMs);
+    }),
+    connections.end,
+    reportOldAgents(store),
+    startRunPoller(store, directors),
+    startPastLoader(store, directors, verify),
+    startHostInspector(store, { cluster, directors, lvsctl }),
+  ];
   try {
     const { runTop } = await import('../../tui/start-top-dashboard.tsx');
     return await runTop({
       store,
       isAscii,
       isScreenReader: options.screenReader ?? process.env['INK_SCREEN_READER'] === 'true',
-      refresh: () => connections.poll(),
-      executeOperation: (operation) => executeOperation(operation, options, getTypedSudoPassword()),
+      refresh: connections.poll,
+      executeOperation: (operation) => operations.execute(operation),
+      openShell: (host) => openShell(cluster, host),
     });
   } finally {
-    unsubscribe();
-    connections.end();
-    clearInterval(runs);
+    for (const stop of stops) stop();
     writePreferences(path, toPreferences(store.model().ui));
+    for (const sentence of operations.running) createOutput(options).note(sentence);
     await Promise.all(directors.map((director) => director.end()));
   }
+}
+
+/** Says once what older agents lack, as soon as every director has answered or failed. */
+function reportOldAgents(store: Store): () => void {
+  const stop = store.subscribe(() => {
+    const { cluster } = store.model();
+    if (cluster.directors.some(({ state, silence, foreign }) => state === null && silence === null && !foreign)) return;
+    stop();
+    const note = describeOldAgents(cluster);
+    if (note !== null) store.dispatch({ type: 'show-note', note });
+  });
+  return stop;
 }
 
 /**

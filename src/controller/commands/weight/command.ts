@@ -1,6 +1,6 @@
 /** `lvsctl weight`: overrides the weight of realservers on every director, or resets it to that in the topology. */
+
 import { Command, Option } from 'commander';
-import type { AgentState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { formatWeightReason } from '../../../model/status/drain.ts';
 import type { ClusterOptions } from '../../load/load-cluster.ts';
@@ -8,10 +8,8 @@ import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { computeEndTime } from '../../reach/director-broadcast.ts';
-import type { DrainTarget } from '../../steps/drain/drain-plan.ts';
 import { resetWeights, setWeights, type WeightResult } from '../../steps/drain/set-weights.ts';
 import {
-  findDrain,
   findSchedulerWarnings,
   findWeightChangeObjections,
   selectResetTargets,
@@ -22,6 +20,7 @@ import { collectRepeated } from '../context/shared-options.ts';
 import { parseTimedChange, type TimedChange, type TimedChangeOptions } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { printWeightChange } from './render.ts';
+import { requireUndrained } from './require-undrained.ts';
 
 interface WeightOptions extends ClusterOptions, TimedChangeOptions {
   readonly service?: string[];
@@ -124,18 +123,4 @@ function requireWeight(words: readonly string[]): number {
   if (words.length < 2) throw new Failure(EXIT.badInput, 'expected a realserver and a weight', usage);
   if (/^\d+$/.test(text) && Number(text) <= MAX_WEIGHT) return Number(text);
   throw new Failure(EXIT.badInput, `invalid weight ${text}: expected a whole number from 0 to ${MAX_WEIGHT}`, usage);
-}
-
-function requireUndrained(states: readonly AgentState[], targets: readonly DrainTarget[]): void {
-  const drains = targets.flatMap((target) => findDrain(states, target) ?? []);
-  if (drains.length === 0) return;
-  const causes = drains.map(
-    ({ realserver, service, owner, reason }) =>
-      `${realserver} is drained${service === null ? '' : ` in ${service}`} by ${owner}${reason === null ? '' : ` (${reason})`}`,
-  );
-  const hints = drains.map(
-    ({ realserver, service }) =>
-      `to end the drain, run lvsctl undrain ${realserver}${service === null ? '' : ` --service ${service}`}`,
-  );
-  throw new Failure(EXIT.policy, `no weight was changed: ${causes.join('; ')}`, hints);
 }

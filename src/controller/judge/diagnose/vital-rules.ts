@@ -3,6 +3,7 @@
 import type { Config } from '../../../model/config/config.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { FindingCode } from '../../../model/finding-table.ts';
+import { FULL_ENTRIES_PER_BUCKET, NEARLY_FULL } from '../../../model/status/director-load.ts';
 import { quote } from '../../transport/shell/quote.ts';
 import { type HostsEvidence, type ReadHost, toSubject } from './diagnostic-data.ts';
 
@@ -10,7 +11,6 @@ export function diagnoseVitals({ config, hosts }: HostsEvidence): Finding[] {
   return [...hosts.flatMap((host) => [...diagnoseHost(host, config)]), ...diagnoseMtu(hosts)];
 }
 
-const CONNTRACK_WARNING_FRACTION = 0.8;
 /** A file system counts as full if less than 1% and less than this amount is free. */
 const MIN_FREE = { KiB: 20_480, inodes: 100 } as const;
 
@@ -21,7 +21,7 @@ function* diagnoseHost(own: ReadHost, { sync }: Config): Generator<Finding> {
     createFinding(code, { ...toSubject(own), evidence }, message, fixes);
   const { tracked, disks, interfaces, udpDrops } = read.vitals;
   // A realserver tracks connections too if it has containers or a stateful firewall. A maximum of 0 means no limit.
-  if (tracked?.most && tracked.count > tracked.most * CONNTRACK_WARNING_FRACTION)
+  if (tracked?.most && tracked.count > tracked.most * NEARLY_FULL)
     yield found(
       'host.conntrack_full',
       `the conntrack table on ${host} is nearly full`,
@@ -46,11 +46,10 @@ function* diagnoseHost(own: ReadHost, { sync }: Config): Generator<Finding> {
       `ssh ${host} ethtool -K ${name} lro off`,
       `to keep it after a reboot, turn LRO off in the network configuration of ${host}`,
     );
-  // The entries in one bucket are searched linearly.
   const { bits } = read.facts.connectionTable;
   const destinations = read.facts.agent?.state?.ipvs.services.flatMap((service) => service.destinations) ?? [];
   const entries = destinations.reduce((sum, item) => sum + item.active + item.inactive + item.persistent, 0);
-  if (bits !== null && entries >= 8 * 2 ** bits)
+  if (bits !== null && entries >= FULL_ENTRIES_PER_BUCKET * 2 ** bits)
     yield found(
       'host.hash_table_size',
       `the IPVS connection hash table on ${host} is too small: ${entries} entries in ${2 ** bits} buckets`,

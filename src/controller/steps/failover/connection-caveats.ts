@@ -1,4 +1,5 @@
 /** Sorts the connections of a hand-over by what becomes of them. Does no I/O. */
+
 import type { Config } from '../../../model/config/config.ts';
 import { isSyncActive, runsConntrackd } from '../../../model/config/connection-sync.ts';
 import { findKeptSource } from '../../../model/config/connection-tracking.ts';
@@ -10,6 +11,7 @@ import type { InstanceConfig } from '../../../model/config/vrrp-instance.ts';
 import type { ResyncState } from '../../../model/status/agent-state.ts';
 import { formatResync } from '../../../model/status/resync.ts';
 import type { Endpoint } from '../../host/facts/established-connections.ts';
+import { listApplicationVips } from '../../judge/verify/vip-ports.ts';
 import type { FailoverMove } from './failover-move.ts';
 
 /** @param group - the instances that move to another director */
@@ -71,4 +73,25 @@ function findServiceCaveat(config: Config, service: ServiceConfig): string | und
   return listen.length === 0
     ? `connections of service ${name} survive the failover only if they are synced; lvsctl cannot count them without \`listen\``
     : undefined;
+}
+
+/** Says before a hand-over what it does to the open connections, the worst first. */
+export function describeConnections(config: Config, move: FailoverMove): Record<'warnings' | 'steps', string[]> {
+  const { instances, from, to, relayed, translated, resetServices = [], caveats = [] } = move;
+  const vips = listApplicationVips(config, instances);
+  return {
+    warnings: [
+      ...caveats,
+      ...resetServices.map((name) => `the connections of service ${name} (source NAT) are reset`),
+      ...(vips.length > 0
+        ? [`connections to programs on ${from}, such as a proxy, end when ${vips.join(', ')} moves`]
+        : []),
+    ],
+    steps: [
+      ...(relayed.length > 0 ? ['the TCP connections of DR and TUN services continue'] : []),
+      ...(translated.length > 0
+        ? [`the failover is refused if ${to} does not know all TCP connections of NAT services`]
+        : []),
+    ],
+  };
 }

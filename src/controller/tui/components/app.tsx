@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useSyncExternalStore } from 'react';
 import { isTooSmall, MIN_SCREEN_SIZE, renderScreen, type Screen } from '../screen/screen.ts';
 import { renderForScreenReader } from '../screen/screen-reader.ts';
 import { TerminalPainter } from '../screen/terminal-painter.ts';
-import type { Effect } from '../state/key-bindings.ts';
+import type { Effect } from '../state/key-result.ts';
 import type { Store } from '../state/store.ts';
 import { Lines } from './text-lines.tsx';
 import { useKeys } from './use-keys.ts';
@@ -63,6 +63,10 @@ function startPainting(
 ): () => void {
   const painter = new TerminalPainter(isAscii);
   const paint = (): void => {
+    if (store.isHidden) {
+      painter.forgetScreen();
+      return;
+    }
     const size = { columns: stdout.columns || DEFAULT_SIZE.columns, rows: stdout.rows || DEFAULT_SIZE.rows };
     const screen = isTooSmall(size) ? null : renderScreen(store.model(), size);
     const { columns, rows } = MIN_SCREEN_SIZE;

@@ -1,7 +1,7 @@
 /** Converts Ink input events to key names. Fast typing or pasting arrives as one event with many characters. */
 import { type Key as InkKey, useInput } from 'ink';
 import type { Screen } from '../screen/screen.ts';
-import type { Effect, Key } from '../state/key-bindings.ts';
+import type { Effect, Key } from '../state/key-result.ts';
 import type { Store } from '../state/store.ts';
 
 const NAMED_KEYS: readonly (readonly [keyof InkKey, Key])[] = [

@@ -1,9 +1,45 @@
 /** Derives each host's progress from the events that a command such as `lvsctl apply` has logged. Does no I/O. */
-import type { RunEvent, RunRecord } from '../../output/command-progress-log.ts';
+import type { RunEvent, SharedRun } from '../../../model/status/run-summary.ts';
+import type { RunRecord } from '../../output/command-progress-log.ts';
 import type { Cell } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 
-export type KnownRun = RunRecord;
+export interface KnownRun extends Omit<RunRecord, 'isRunning'> {
+  /** user@machine */
+  readonly who: string;
+  /** A `silent` run has died, or no longer reaches the directors. */
+  readonly state: 'running' | 'ended' | 'failed' | 'silent';
+}
+
+/**
+ * Joins the runs of this machine with those that the directors know, newest first.
+ * @param shared - the copies on all directors, of which some can be outdated
+ */
+export function mergeRuns(own: readonly RunRecord[], operator: string, shared: readonly SharedRun[]): KnownRun[] {
+  const runs = new Map(shared.toSorted((a, b) => a.seq - b.seq).map((run) => [run.id, toKnownRun(run)]));
+  for (const { isRunning, ...run } of own) {
+    const hasFailed = run.events.some(({ host, finish }) => host === null && finish === 'bad');
+    const copy = runs.get(run.id)?.state;
+    // A killed command logs no end, but its copy on the directors has none either.
+    const stopped = copy === 'silent' || copy === 'running' ? copy : 'ended';
+    runs.set(run.id, { ...run, who: operator, state: hasFailed ? 'failed' : isRunning ? 'running' : stopped });
+  }
+  return [...runs.values()].toSorted((a, b) => getStartTime(b) - getStartTime(a));
+}
+
+function toKnownRun({ id, command, who, events, end, isSilent }: SharedRun): KnownRun {
+  const run = { id, command, who, events };
+  if (end === null) return { ...run, state: isSilent ? 'silent' : 'running' };
+  // Some commands do not report the end of each host.
+  if (end.failure === null)
+    return { ...run, state: 'ended', events: events.map((event) => ({ ...event, finish: event.finish ?? 'ended' })) };
+  const at = Math.max(0, ...events.map((event) => event.at));
+  return { ...run, state: 'failed', events: [...events, { at, host: null, what: end.failure, finish: 'bad' }] };
+}
+
+export function getStartTime({ id }: KnownRun): number {
+  return Number.parseInt(id, 10);
+}
 
 export interface HostActivity {
   readonly host: string;
@@ -27,6 +63,7 @@ export function getLatestHostActivity(events: readonly RunEvent[]): HostActivity
  */
 export function getHostStateCell(finish: string | null, isRunning: boolean, symbols: Symbols): Omit<Cell, 'span'> {
   if (finish === 'bad') return { text: `${symbols.fault} failed`, tone: 'bad' };
+  if (finish === 'ended') return { text: `${symbols.backup} ended`, tone: 'plain' };
   if (finish !== null) return { text: `${symbols.master} ${finish === 'changed' ? 'changed' : 'ok'}`, tone: 'plain' };
   return { text: isRunning ? `${symbols.selected} busy` : `${symbols.unknown} aborted`, tone: 'plain' };
 }

@@ -3,11 +3,14 @@
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { isSilentForPeers } from '../../../model/status/announced-traffic.ts';
 import { listLeasedVips } from '../../../model/status/announcements.ts';
+import { HISTORY_MS } from '../../../model/status/director-load.ts';
 import { type DirectorView, listReadStates, type UnreadDirector } from '../../../model/status/director-view.ts';
 import type { ConnectionCounts } from '../../../model/status/drain.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
+import type { HistorySample } from '../../../model/status/load-state.ts';
 import { escapeControlChars } from '../../output/escape-control-characters.ts';
+import { addEvent, type ClusterEvent } from './cluster-events.ts';
 import { advanceHistory, cloneHistory, type RateHistory } from './rate-history.ts';
 import { appendSample, NO_TRAFFIC_HISTORY, sumTraffic, type TrafficHistory } from './traffic-history.ts';
 
@@ -21,13 +24,15 @@ export interface LiveDirector {
   readonly silence: string | null;
   readonly foreign: UnreadDirector['foreign'];
   readonly history: RateHistory;
+  /** The agent's own record of the last hour, oldest first. */
+  readonly samples: readonly HistorySample[];
 }
 
 export interface LiveCluster {
   readonly name: string;
   readonly directors: readonly LiveDirector[];
   /** The recent events of all directors, oldest first. */
-  readonly events: readonly AgentEvent[];
+  readonly events: readonly ClusterEvent[];
   /** The result of the latest state verification, or null before the first one. */
   readonly findings: readonly Problem[] | null;
   readonly traffic: TrafficHistory;
@@ -47,15 +52,16 @@ export interface Problem {
 export type ClusterUpdate =
   | { readonly type: 'state'; readonly director: string; readonly state: AgentState }
   | { readonly type: 'silent'; readonly view: UnreadDirector }
+  | { readonly type: 'samples'; readonly director: string; readonly samples: readonly HistorySample[] }
   | { readonly type: 'event'; readonly event: AgentEvent };
 
 /** The status text of a director that has not sent its first state yet. */
 export const CONNECTING = 'connecting';
-
-const MAX_EVENTS = 2_000;
+/** The start of the status text of a director whose state at an earlier moment is unknown. That is no fault. */
+export const NO_RECORD = 'no record of this moment: ';
 
 export function createLiveCluster(name: string, directors: readonly string[]): LiveCluster {
-  const initial = { state: null, updatedMs: 0, silence: null, foreign: undefined };
+  const initial = { state: null, updatedMs: 0, silence: null, foreign: undefined, samples: [] };
   return {
     name,
     directors: directors.map((director) => ({ name: director, ...initial, history: new Map() })),
@@ -78,8 +84,8 @@ export function cloneCluster(cluster: LiveCluster): LiveCluster {
 }
 
 export function updateCluster(cluster: LiveCluster, update: ClusterUpdate, nowMs: number): LiveCluster {
-  if (update.type === 'event') return { ...cluster, events: insertEvent(cluster.events, update.event) };
-  const name = update.type === 'state' ? update.director : update.view.director;
+  if (update.type === 'event') return { ...cluster, events: addEvent(cluster.events, update.event) };
+  const name = update.type === 'silent' ? update.view.director : update.director;
   const directors = cluster.directors.map((director) =>
     director.name === name ? updateDirector(director, update, nowMs) : director,
   );
@@ -115,6 +121,12 @@ function updateDirector(
   update: Exclude<ClusterUpdate, { type: 'event' }>,
   nowMs: number,
 ): LiveDirector {
+  if (update.type === 'samples') {
+    const [first, last] = [update.samples[0]?.at ?? Number.POSITIVE_INFINITY, update.samples.at(-1)?.at ?? 0];
+    // The older samples stay, because an agent that has crashed no longer has them.
+    const kept = liveDirector.samples.filter(({ at }) => at < first && at >= last - HISTORY_MS);
+    return { ...liveDirector, samples: [...kept, ...update.samples] };
+  }
   if (update.type === 'silent') {
     const { silence, foreign } = update.view;
     // Escape control characters in the error text, because the text may quote a malformed response.
@@ -127,12 +139,6 @@ function updateDirector(
   const { state } = update;
   const history = advanceHistory(liveDirector.history, state);
   return { ...liveDirector, state, updatedMs: nowMs, silence: null, foreign: undefined, history };
-}
-
-/** Inserts the event in time order, because the events of different directors arrive out of order. */
-function insertEvent(events: readonly AgentEvent[], event: AgentEvent): AgentEvent[] {
-  const index = events.findLastIndex(({ at }) => at <= event.at) + 1;
-  return events.toSpliced(index, 0, event).slice(-MAX_EVENTS);
 }
 
 /**

@@ -65,11 +65,3 @@ export function getTrend(history: RateHistory, service: ServiceState, row: numbe
     new Float32Array(0)
   );
 }
-
-/** Draws one bar per value, scaled to the highest value. */
-export function renderSparkline(values: Float32Array, bars: readonly string[]): string {
-  const max = Math.max(...values, 0);
-  if (max === 0) return '';
-  const top = bars.length - 1;
-  return [...values].map((value) => bars[Math.ceil((value / max) * top)] ?? '').join('');
-}

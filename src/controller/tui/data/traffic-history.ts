@@ -1,5 +1,7 @@
 /** The total traffic of the cluster in each of the last seconds, for the traffic graphs. Does no I/O. */
+
 import type { AgentState } from '../../../model/status/agent-state.ts';
+import { HISTORY_MS } from '../../../model/status/director-load.ts';
 
 /** Rates per second. `bytes` counts both directions. */
 export interface TrafficSample {
@@ -16,8 +18,7 @@ export interface TrafficHistory {
 
 export const NO_TRAFFIC_HISTORY: TrafficHistory = { second: Number.NEGATIVE_INFINITY, samples: [] };
 
-/** Enough for the widest graph, which draws one sample per column. */
-const MAX_SAMPLES = 400;
+const MAX_SAMPLES = HISTORY_MS / 1_000;
 
 /** Samples are taken at repaints, which can be up to this far apart. A longer gap means that top was suspended. */
 const MAX_BRIDGED_SECONDS = 2;

@@ -1,5 +1,5 @@
 /** Draws bars and graphs with text characters. Does no I/O. */
-import type { Theme, Tone } from './theme.ts';
+import type { Symbols, Theme, Tone } from './theme.ts';
 
 export interface Meter {
   /** null leaves the bar empty. */
@@ -55,4 +55,19 @@ export function renderGraph(
       level === null ? (below === 0 ? unknown : ' ') : (graph[Math.min(steps, level - below) - 1] ?? ' ');
     return levels.map(draw).join('');
   });
+}
+
+/**
+ * Draws one bar per value. By default, steady values get half the height, so that they form no solid block.
+ * @param scale - the value of a full bar
+ */
+export function renderSparkline(values: readonly (number | null)[], symbols: Symbols, scale?: number): string {
+  const known = values.filter((value) => value !== null);
+  const active = known.filter((value) => value > 0);
+  const full = scale ?? Math.max(...known, (2 * active.reduce((sum, value) => sum + value, 0)) / active.length);
+  if (!(full > 0)) return '';
+  const top = symbols.bars.length - 1;
+  const draw = (value: number): string =>
+    symbols.bars[value && Math.min(top, Math.max(1, Math.round((value / full) * top - 0.25)))] ?? '';
+  return values.map((value) => (value === null ? symbols.unknown : draw(value))).join('');
 }

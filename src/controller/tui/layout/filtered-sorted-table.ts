@@ -18,6 +18,8 @@ export interface Column<Row> {
   readonly dropOrder?: number;
   /** Whether the column takes the remaining width, and is truncated to it. */
   readonly isWide?: boolean;
+  /** Whether a long text loses its middle, because its cause is at the end. */
+  readonly keepsEnd?: boolean;
   /** Whether the column is hidden before a wide column is truncated. It needs the highest `dropOrder`. */
   readonly isExtra?: boolean;
   /** The column is at least this wide, so that a change of its usual values does not move or hide other columns. */
@@ -76,7 +78,7 @@ export interface Cell {
 export interface Listing {
   readonly columns: readonly Pick<
     Column<never>,
-    'title' | 'align' | 'dropOrder' | 'isWide' | 'isExtra' | 'minWidth' | 'joinsFirstColumn'
+    'title' | 'align' | 'dropOrder' | 'isWide' | 'keepsEnd' | 'isExtra' | 'minWidth' | 'joinsFirstColumn'
   >[];
   readonly caption: string | undefined;
   readonly empty: string;

@@ -1,5 +1,5 @@
 /** Draws coloured lines and titled frames of an exact size. Does no I/O. */
-import { getTextWidth, toSafeLine, truncate, wrapText } from './text-width.ts';
+import { getTextWidth, shortenMiddle, toSafeLine, truncate, wrapText } from './text-width.ts';
 import { removeStyles, type Theme, type Tone } from './theme.ts';
 
 /** A piece of text in one colour. The text may come from a host; it is escaped when it is drawn. */
@@ -49,6 +49,21 @@ export function renderWrapped({ text, tone }: Segment, width: number, theme: The
   const rest = safe.slice(first.length).trimStart();
   const indented = rest === '' ? [] : wrapText(rest, width - GAP).map((line) => ' '.repeat(GAP) + line);
   return [first, ...indented].map((line) => theme.paint(tone, line));
+}
+
+/** Wraps as many of the items as fit into the lines. The last one loses its middle if it is too long. */
+export function fillWrapped(items: readonly Segment[], { width, height }: Area, theme: Theme): string[] {
+  const lines: string[] = [];
+  for (const item of items) {
+    const left = height - lines.length;
+    if (left <= 0) break;
+    const text = toSafeLine(item.text);
+    let wrapped = renderWrapped(item, width, theme);
+    for (let room = left * width; wrapped.length > left && room > 0; room -= GAP)
+      wrapped = renderWrapped({ ...item, text: shortenMiddle(text, room, theme.symbols.more) }, width, theme);
+    lines.push(...wrapped);
+  }
+  return lines;
 }
 
 /** Keeps at most `height` lines. If lines are cut, the last line says how many. */

@@ -3,7 +3,7 @@
  * if there is not enough space. Does no I/O.
  */
 import type { Cell, Listing, ListSettings } from './filtered-sorted-table.ts';
-import { fitToWidth, getTextWidth, truncate } from './text-width.ts';
+import { fitToWidth, getTextWidth, shortenMiddle, truncate } from './text-width.ts';
 import type { Theme } from './theme.ts';
 
 const GAP = 2;
@@ -136,11 +136,12 @@ function renderRow(
   let [columnIndex, left] = [0, width - MARGIN];
   for (const { text, tone, span } of joinHiddenCell(cells, columns, { visible, widths })) {
     const inside = visible.filter((candidate) => candidate >= columnIndex && candidate < columnIndex + span);
-    const align = columns[columnIndex]?.align;
+    const { align, keepsEnd } = columns[columnIndex] ?? {};
     columnIndex += span;
     if (inside.length === 0 || left <= 0) continue;
     const cell = inside.reduce((sum, item) => sum + (widths[item] ?? 0) + GAP, -GAP);
-    const shown = fitToWidth(text, Math.min(cell, left), symbols.more, align);
+    const room = Math.min(cell, left);
+    const shown = fitToWidth(keepsEnd ? shortenMiddle(text, room, symbols.more) : text, room, symbols.more, align);
     parts.push(isSelected ? shown : theme.paint(tone, shown));
     left -= cell + GAP;
   }

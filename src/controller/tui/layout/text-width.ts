@@ -43,6 +43,15 @@ export function truncate(text: string, width: number, ellipsis: string): string 
   return prefix + ' '.repeat(Math.max(0, room - getTextWidth(prefix))) + ellipsis;
 }
 
+/** Keeps the start of a message, which names its subject, and more of its end, which gives the cause. */
+export function shortenMiddle(text: string, width: number, ellipsis: string): string {
+  if (getTextWidth(text) <= width) return text;
+  const start = takePrefix(text, Math.floor(width / 3));
+  const reverse = (own: string): string => [...own].reverse().join('');
+  const end = reverse(takePrefix(reverse(text), width - getTextWidth(start + ellipsis)));
+  return truncate(`${start}${ellipsis}${end}`, width, ellipsis);
+}
+
 function takePrefix(text: string, width: number): string {
   if (NARROW_TEXT.test(text)) return text.slice(0, Math.max(0, width));
   let [prefix, used] = ['', 0];
@@ -57,6 +66,7 @@ function takePrefix(text: string, width: number): string {
 
 /** Wraps the text at spaces. A word longer than the width is split. */
 export function wrapText(text: string, width: number): string[] {
+  if (getTextWidth(text) <= width) return [text];
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(' ')) {

@@ -19,6 +19,11 @@ export function formatLatency(latencyMs: number | null): string {
   return latencyMs === null ? '-' : `${latencyMs.toFixed(latencyMs < 10 ? 1 : 0)}ms`;
 }
 
+/** A share above 0 is never shown as 0%. */
+export function formatPercent(share: number): string {
+  return share > 0 && share < 0.005 ? '<1%' : `${Math.round(share * 100)}%`;
+}
+
 export function formatRate(value: number | null): string {
   return value === null ? '-' : formatCount(value);
 }

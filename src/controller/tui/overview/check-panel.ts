@@ -6,7 +6,7 @@ import { findChecks, type HealthLabel, markStale } from '../data/health-labels.t
 import type { TableRow } from '../data/ipvs-rows.ts';
 import { getClusterTime } from '../data/live-cluster-state.ts';
 import { type Panel, renderSegments, renderWrapped, type Segment } from '../layout/panel.ts';
-import { formatEventTime, formatLatency } from '../layout/value-format.ts';
+import { formatEventTime, formatLatency, formatPercent } from '../layout/value-format.ts';
 import { getEmptyMessage } from '../views/view-interface.ts';
 import type { PanelContext } from './panel-context.ts';
 
@@ -99,6 +99,7 @@ function formatResult({ director, check, ageMs, isStale }: Result, row: TableRow
     { text: word.padEnd('? down?'.length), tone },
     { text: formatAge(ageMs).padStart(6), tone: 'plain' },
     { text: formatLatency(latency).padStart(6), tone: 'plain' },
+    { text: check.loss && area.width >= 50 ? `${formatPercent(check.loss)} loss` : '', tone: 'attention' },
     { text: area.width >= 50 ? check.check : '', tone: 'dim' },
   ];
 }

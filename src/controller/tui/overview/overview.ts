@@ -7,7 +7,7 @@ import { getView } from '../views/registry.ts';
 import { servicesView } from '../views/services-view.ts';
 import { buildAlarmsPanel } from './alarms-panel.ts';
 import { buildCheckPanel } from './check-panel.ts';
-import { buildEventsPanel } from './events-panel.ts';
+import { buildEventsPanel, MIN_INCIDENT_LINES } from './events-panel.ts';
 import { type PanelName, type Placement, placePanels } from './overview-layout.ts';
 import type { PanelContext } from './panel-context.ts';
 import { buildSharePanel } from './share-panel.ts';
@@ -31,6 +31,8 @@ const MIN_TABLE_ROWS = 3;
 export interface Overview {
   readonly lines: readonly string[];
   readonly pageRows: number;
+  readonly hasAlarms: boolean;
+  readonly canShowIncident: boolean;
 }
 
 /** Returns null if the current view has no panels, or if there is no room for them. */
@@ -67,5 +69,9 @@ export function renderOverview(model: Model, area: Area): Overview | null {
   const lines = Array<string>(area.height).fill('');
   for (const placement of placements)
     for (const [index, line] of draw(placement).entries()) lines[placement.top + index] += line;
-  return { lines, pageRows: Math.max(1, (placements[0]?.height ?? 0) - 2 - headings) };
+  const hasAlarms = placements.some(({ name }) => name === 'alarms');
+  const canShowIncident = placements.some(
+    (own) => own.name === 'events' && getInnerArea(own).height >= MIN_INCIDENT_LINES,
+  );
+  return { lines, hasAlarms, canShowIncident, pageRows: Math.max(1, (placements[0]?.height ?? 0) - 2 - headings) };
 }

@@ -5,8 +5,10 @@ import { formatAge } from '../../../model/status/format-age.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, measureSegments, type Panel, renderSegments, type Segment } from '../layout/panel.ts';
 import { fitToWidth, getTextWidth, toSafeLine, truncate } from '../layout/text-width.ts';
+import { formatPercent } from '../layout/value-format.ts';
 import { buildAnnouncementLines, buildSessionLine } from '../screen/announcement-lines.ts';
 import { buildExternalVipLines, buildFittingSyncLine, buildSyncLine } from '../screen/role-lines.ts';
+import { getCurrentLoad, getFillTone } from '../views/directors-view.ts';
 import { getEmptyMessage, type ViewContext } from '../views/view-interface.ts';
 import { getVrrpStateCell } from '../views/vrrp-view.ts';
 import type { PanelContext } from './panel-context.ts';
@@ -33,7 +35,9 @@ type Detail = (typeof DETAILS)[number];
 
 export function countVipLines(context: ViewContext): number {
   const bgp = [...buildAnnouncementLines(context, 0), ...buildSessionLine(context, 0)];
-  return listVips(context).length + bgp.length + buildExternalVipLines(context).length + buildSyncLine(context).length;
+  return (
+    listVips(context).length + bgp.length + buildExternalVipLines(context).length + buildSyncLine(context).length + 1
+  );
 }
 
 export function buildVipPanel(context: PanelContext): Panel {
@@ -64,12 +68,22 @@ export function buildVipPanel(context: PanelContext): Panel {
     ...(all.length === 0 ? [[{ text: getEmptyMessage(cluster, 'no VRRP instances'), tone: 'dim' } as const]] : []),
     ...buildSessionLine(context, area.width),
     ...buildFittingSyncLine(context, area.width),
+    ...buildLoadLine(context),
   ];
   return {
     title: 'VIPs',
     tone: vips.every(isHeld) && announced.every(({ isServed }) => isServed) ? 'dim' : 'bad',
     lines: lines.map((line) => renderSegments(line, area.width, theme)),
   };
+}
+
+/** Builds a line such as `cpu  lb1 12%  lb2 3%`, with the busiest core of each director. */
+function buildLoadLine(context: ViewContext): Segment[][] {
+  const segments = context.cluster.directors.flatMap((director): Segment[] => {
+    const share = getCurrentLoad(director, context)?.cpu?.busiestCore;
+    return share === undefined ? [] : [{ text: `${director.name} ${formatPercent(share)}`, tone: getFillTone(share) }];
+  });
+  return segments.length === 0 ? [] : [[{ text: 'cpu ', tone: 'plain' }, ...segments]];
 }
 
 function listVips({ cluster: { directors }, nowMs, everyMs }: ViewContext): Vip[] {

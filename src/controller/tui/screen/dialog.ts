@@ -2,7 +2,7 @@
 
 import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
 import type { Theme } from '../layout/theme.ts';
-import type { Dialog } from '../state/confirmation-dialogs.ts';
+import type { Dialog } from '../state/cluster-operation.ts';
 
 /** The space taken by the dialog's border and padding (see layout/panel.ts). */
 export const FRAME = { columns: 4, rows: 2 } as const;

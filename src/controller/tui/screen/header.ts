@@ -2,7 +2,8 @@
 
 import { formatAge } from '../../../model/status/format-age.ts';
 import { getClusterTime, getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
-import { measureSegments, renderSegments, type Segment } from '../layout/panel.ts';
+import { renderSegments, type Segment } from '../layout/panel.ts';
+import { removeStyles } from '../layout/theme.ts';
 import { formatTime } from '../layout/value-format.ts';
 import { getViewContext, type Model } from '../state/screen-model.ts';
 import { getView, getViewKey, VIEWS } from '../views/registry.ts';
@@ -23,24 +24,31 @@ function renderTabs(model: Model, width: number): string {
   const getShortName = (view: TopView): string => view.shortName ?? view.name;
   const build = (getName: (view: TopView) => string): Segment[] =>
     VIEWS.filter((view) => view === active || (view.isListed?.(cluster) ?? true)).map((view) => {
-      const text = `${getViewKey(view)} ${getName(view)}`;
+      const text = `${getViewKey(view)} ${getName(view)}`.trimEnd();
       if (view !== active) return { text, tone: 'dim' };
       return { text: theme.hasColor ? text : `[${text}]`, tone: 'head' };
     });
-  const tabs =
-    [build(({ name }) => name), build(getShortName)].find((candidate) => measureSegments(candidate) <= width) ??
-    build((view) => (view === active ? getShortName(view) : view.name.slice(0, 2)));
-  return renderSegments(tabs, width, theme);
+  const abbreviate = (length: number): Segment[] =>
+    build((view) => getShortName(view).slice(0, view === active ? undefined : length));
+  const join = (tabs: readonly Segment[], gap: string): string =>
+    tabs.map(({ text, tone }) => theme.paint(tone, text)).join(gap);
+  const forms = [
+    ...[build(({ name }) => name), build(getShortName)].map((tabs) => join(tabs, '  ')),
+    ...[build(getShortName), ...[4, 3, 2].map(abbreviate)].map((tabs) => join(tabs, ' ')),
+  ];
+  return forms.find((form) => removeStyles(form).length <= width) ?? join(abbreviate(0), ' ');
 }
 
-function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segment[] {
+function buildTitleLine({ ui, isReadonly, runs }: Model, context: ViewContext): Segment[] {
   const { cluster, everyMs } = context;
+  const running = runs.find(({ state }) => state === 'running');
   const newest = getClusterTime(cluster);
   return [
     { text: cluster.name, tone: 'strong' },
     ...(ui.frozen === null ? [] : [{ text: 'PAUSED (p resumes)', tone: 'attention' } as const]),
     ...cluster.directors.map((director) => buildDirectorSegment(director, context)),
     { text: newest === 0 ? '' : `${formatTime(newest)} UTC`, tone: 'plain' },
+    { text: running ? `${running.command} by ${running.who} (7)` : '', tone: 'attention' },
     { text: `every ${everyMs / 1000}s`, tone: 'dim' },
     ...(isReadonly ? [{ text: 'read-only', tone: 'dim' } as const] : []),
   ];
@@ -50,7 +58,11 @@ function buildTitleLine({ ui, isReadonly }: Model, context: ViewContext): Segmen
  * Builds the header text for one director. The text shows either that the director's data is current or how old the
  * data is.
  */
-function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symbols }: ViewContext): Segment {
+function buildDirectorSegment(liveDirector: LiveDirector, { nowMs, everyMs, symbols, timeline }: ViewContext): Segment {
+  if (timeline.at !== null)
+    return liveDirector.state === null
+      ? { text: `${liveDirector.name} ${symbols.unknown} no record`, tone: 'attention' }
+      : { text: `${liveDirector.name} ${symbols.backup} past`, tone: 'attention' };
   if (liveDirector.foreign !== undefined)
     return { text: `${liveDirector.name} ${symbols.backup} ${liveDirector.foreign.program}`, tone: 'attention' };
   const age = getStaleAge(liveDirector, nowMs, everyMs);

@@ -28,9 +28,13 @@ export function renderHealthLine(model: Model, width: number): string {
   const context = getViewContext(model);
   const { verdict, problems } = assessHealth(context);
   // A paused screen shows the past, so its verdict must not look like the present one.
-  const isPaused = ui.frozen !== null;
+  const isPaused = ui.frozen !== null || ui.at !== null;
   const { symbol, tone } = BADGES[isPaused ? 'UNKNOWN' : verdict];
-  const badge = ` ${theme.symbols[symbol]} ${isPaused ? 'PAUSED' : verdict}`.padEnd(BADGE_WIDTH);
+  const badge = ` ${theme.symbols[symbol]} ${isPaused ? (ui.at === null ? 'PAUSED' : 'PAST') : verdict}`.padEnd(
+    BADGE_WIDTH,
+  );
+  // Until the first moment has arrived, the screen still has the present one.
+  if (ui.at !== null && model.past === null) return `${theme.paint(tone, theme.selected(badge))} loading`;
   const shown = problems.slice(0, countShownProblems(problems, width));
   const main: Segment[] = [
     { text: isPaused ? `was ${verdict}:` : '', tone: 'attention' },
@@ -52,13 +56,20 @@ export function renderHealthLine(model: Model, width: number): string {
 }
 
 /** Returns how many problems the health line shows: the first one, and the following ones that fit in full. */
-export function countShownProblems(problems: readonly Problem[], width: number): number {
+function countShownProblems(problems: readonly Problem[], width: number): number {
   let left = width - BADGE_WIDTH - HINTS_WIDTH;
   const firstCut = problems.findIndex(({ text }) => {
     left -= getTextWidth(toSafeLine(text)) + 4;
     return left < 0;
   });
   return firstCut === -1 ? problems.length : Math.max(1, firstCut);
+}
+
+/** Returns the problems that the health line leaves out, or may cut off. */
+export function listUnshownProblems(problems: readonly Problem[], width: number): readonly Problem[] {
+  const hints = problems.length > 1 ? '+99 more (a)'.length : 0;
+  const isCut = getTextWidth(toSafeLine(problems[0]?.text ?? '')) > width - BADGE_WIDTH - hints - 3;
+  return isCut ? problems : problems.slice(countShownProblems(problems, width));
 }
 
 export function getProblemSymbol({ severity }: Problem, symbols: Symbols): string {

@@ -5,11 +5,15 @@ import type { Model } from '../state/screen-model.ts';
 import { getView, getViewKey, VIEWS } from '../views/registry.ts';
 
 const NAVIGATION_KEYS: readonly (readonly [string, string])[] = [
-  ['arrows, j k, g G', 'move the selection; go to the first or last row'],
+  ['up down, j k, g G', 'move the selection; go to the first or last row'],
   ['PgUp PgDn', 'scroll by one page'],
   ['Enter, Esc', 'open the selected row; go back'],
   ['d', 'show details of the selected row'],
+  ['l x', "follow the log of the row's host; examine it with doctor"],
   ['a', 'show all alarms'],
+  ['[ ]', 'go to the previous or next incident; the graphs mark F failover, X failure, D drain, A apply'],
+  ['left right, { }', 'go back or forward by 10 seconds or 5 minutes; Esc returns to now'],
+  ['z', 'zoom the graphs'],
   ['/', 'filter by regular expression; !text inverts the match; column:text searches one column'],
   ['< > r', 'sort by the previous or next column; reverse the order'],
   ['Tab', 'switch counters: serving director, each director, side by side'],
@@ -28,7 +32,9 @@ const OPERATION_KEYS: readonly (readonly [string, string])[] = [
   ['B', 'block the marked or selected clients in the connections view'],
   ['U', 'in the connections and overrides views: remove a block, weight or drain'],
   ['F', 'fail over a VRRP instance'],
-  ['', 'each operation shows its impact and asks for confirmation'],
+  ['M', 'run a command on the marked or selected hosts with lvsctl maintain'],
+  ['s', "open a shell on the row's host"],
+  ['', 'each change shows its plan and asks for confirmation'],
 ];
 
 export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {

@@ -1,5 +1,6 @@
 /** Builds the lines that show the VRRP roles, announced and external VIPs, and connection sync above a table. Does no I/O. */
 
+import type { AgentState } from '../../../model/status/agent-state.ts';
 import { findExternalVipHolders, listExternalVips } from '../../../model/status/external-vips.ts';
 import { getStaleAge } from '../data/live-cluster-state.ts';
 import { limitLines, measureSegments, type Segment } from '../layout/panel.ts';
@@ -77,7 +78,7 @@ export function buildSyncLine(
   if (on.length === 0) return [];
   const interfaces = [...new Set(on.map(({ sync }) => sync.interface))].join('/');
   const segments = on.map(({ director, sync }): Segment => {
-    const isBidirectional = sync.sends && sync.hears;
+    const isBidirectional = sync.sends && sync.hears && !sync.unheard?.length;
     const text = isShort && isBidirectional ? 'ok' : formatSyncState(sync);
     if (getStaleAge(director, nowMs, everyMs) !== null)
       return { text: `${director.name} ${symbols.unknown} ${text}?`, tone: 'attention' };
@@ -94,7 +95,7 @@ export function buildFittingSyncLine(context: ViewContext, width: number): Segme
   return full.every((line) => measureSegments(line) <= width) ? full : buildSyncLine(context, { isShort: true });
 }
 
-function formatSyncState({ sends, hears }: { readonly sends: boolean; readonly hears: boolean }): string {
-  if (sends && hears) return 'sends and receives';
+function formatSyncState({ sends, hears, unheard = [] }: NonNullable<AgentState['sync']>): string {
+  if (sends && hears) return unheard.length > 0 ? `misses ${unheard.join(', ')}` : 'sends and receives';
   return sends ? 'only sends' : hears ? 'only receives' : 'off';
 }

@@ -2,10 +2,18 @@
  * Renders the UI for a screen reader: the selected row with its column names, the cluster's health, and any open dialog. Does no
  * I/O.
  */
+
 import { assessHealth } from '../data/cluster-health.ts';
+import { getClusterTime } from '../data/live-cluster-state.ts';
 import { toSafeLine } from '../layout/text-width.ts';
+import { formatTime } from '../layout/value-format.ts';
+import { formatIncident } from '../overview/events-panel.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/screen-model.ts';
-import { renderPane } from './help-details-alarms-panes.ts';
+import { PROMPT_PREFIXES } from './footer.ts';
+import { getPaneTitle, renderPane } from './panes.ts';
+
+/** Each new line makes the screen reader start again. */
+const MAX_LOG_LINES = 15;
 
 export function renderForScreenReader(model: Model): string[] {
   return listSentences(model).map(toSafeLine);
@@ -21,8 +29,18 @@ function listSentences(model: Model): string[] {
       `Choice ${chosen + 1} of ${choices.length}: ${choices[chosen]?.label}`,
     ];
   }
-  if (ui.prompt !== null) return [`${ui.prompt.kind}: ${ui.prompt.text}`];
-  if (ui.pane !== 'list') return renderPane(model, Number.POSITIVE_INFINITY).filter((line) => line !== '');
+  if (ui.prompt !== null)
+    return [`${ui.prompt.kind === 'maintain' ? PROMPT_PREFIXES.maintain : `${ui.prompt.kind}: `}${ui.prompt.text}`];
+  const note = ui.note === null ? [] : [ui.note];
+  if (ui.pane === 'list') return listRowSentences(model, note);
+  const lines = renderPane(model, Number.POSITIVE_INFINITY).filter((line) => line !== '');
+  const isLog = ui.pane === 'output' && ui.inspection?.kind === 'log';
+  return [...getPaneTitle(model), ...(isLog ? lines.slice(-MAX_LOG_LINES) : lines), ...note];
+}
+
+function listRowSentences(model: Model, note: readonly string[]): string[] {
+  const { ui } = model;
+  if (ui.at !== null && model.past === null) return ['Loading the earlier moment'];
   const context = getViewContext(model);
   const listing = getListing(model);
   const index = getSelectedIndex(model, listing);
@@ -37,8 +55,10 @@ function listSentences(model: Model): string[] {
   return [
     `View ${ui.place.view}, row ${listing.count === 0 ? 0 : index + 1} of ${listing.count}`,
     cells.length === 0 ? listing.empty : cells.join(', '),
-    ...(ui.note === null ? [] : [ui.note]),
-    `Cluster health: ${ui.frozen === null ? '' : 'paused, was '}${verdict.toLowerCase()}`,
+    ...note,
+    ...(ui.at === null ? [] : [`Showing ${formatTime(getClusterTime(context.cluster))} UTC, Escape returns to now`]),
+    ...formatIncident(context).map(({ text }) => text),
+    `Cluster health: ${ui.frozen === null ? '' : 'paused, '}${(ui.frozen ?? ui.at) === null ? '' : 'was '}${verdict.toLowerCase()}`,
     ...(alarms.length === 0 ? [] : [`${alarms.length} alarms: ${alarms.slice(0, 3).join('; ')}`]),
     'Question mark for help, q to quit',
   ];

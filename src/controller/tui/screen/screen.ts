@@ -1,18 +1,17 @@
 /** Renders the whole screen as lines of text. Does no I/O. */
 import { assessHealth } from '../data/cluster-health.ts';
-import { limitLines, renderPanel, renderSegments, type Segment } from '../layout/panel.ts';
-import { getTextWidth, toSafeLine, truncate, wrapText } from '../layout/text-width.ts';
+import { fillWrapped, renderPanel, renderSegments, type Segment } from '../layout/panel.ts';
+import { truncate } from '../layout/text-width.ts';
 import { renderOverview } from '../overview/overview.ts';
-import type { Dialog } from '../state/confirmation-dialogs.ts';
+import type { Dialog } from '../state/cluster-operation.ts';
 import { getListing, getSelectedIndex, getViewContext, type Model } from '../state/screen-model.ts';
-import { getListSettings, type Prompt } from '../state/ui-state.ts';
 import { getView } from '../views/registry.ts';
-import { servicesView } from '../views/services-view.ts';
 import { FRAME, renderDialog } from './dialog.ts';
+import { renderFooter } from './footer.ts';
 import { renderHeader } from './header.ts';
-import { countShownProblems, formatProblem } from './health-line.ts';
-import { renderPane } from './help-details-alarms-panes.ts';
+import { formatProblem, listUnshownProblems } from './health-line.ts';
 import { renderList } from './list.ts';
+import { getPaneTitle, renderPane } from './panes.ts';
 import { buildRoleLines } from './role-lines.ts';
 
 export interface Size {
@@ -39,12 +38,23 @@ export function renderScreen(model: Model, size: Size): Screen {
   if (model.ui.dialog !== null) return renderDialogScreen(model, model.ui.dialog, size);
   const { columns, rows } = size;
   const header = renderHeader(model, columns);
-  const footer = renderFooter(model, columns);
-  // A long message in the footer covers the lowest panels, so that the others keep their places.
-  const body =
-    renderOverview(model, { width: columns, height: rows - header.length - 1 }) ??
-    renderBody(model, size, rows - header.length - footer.length);
-  return { ...body, lines: [...fillLines([...header, ...body.lines], rows - footer.length), ...footer] };
+  const overview = renderOverview(model, { width: columns, height: rows - header.length - 1 });
+  const footer = renderFooter(model, columns, overview?.canShowIncident ? 0 : Math.max(3, Math.floor(rows / 6)));
+  const body = overview ?? renderBody(model, size, rows - header.length - footer.length);
+  // Long messages cover the lowest panels, so that the others keep their places.
+  const cut = overview?.hasAlarms === false && footer.length === 1 ? renderCutProblem(model, columns) : [];
+  const bottom = [...cut, ...footer];
+  return { ...body, lines: [...fillLines([...header, ...body.lines], rows - bottom.length), ...bottom] };
+}
+
+const MAX_CUT_PROBLEM_LINES = 3;
+
+/** Repeats the first problem in full if the health line cuts it off. */
+function renderCutProblem(model: Model, width: number): string[] {
+  const { problems } = assessHealth(getViewContext(model));
+  const cut = listUnshownProblems(problems, width).filter((problem) => problem === problems[0]);
+  const items = cut.map((problem) => formatProblem(problem, model.theme.symbols));
+  return fillWrapped(items, { width, height: MAX_CUT_PROBLEM_LINES }, model.theme);
 }
 
 /** Cuts the lines to the count, or adds empty ones. */
@@ -78,12 +88,9 @@ function renderBody(model: Model, { columns: width, rows }: Size, room: number):
   const maxLines = Math.floor(rows / 6);
   const draw = (line: readonly Segment[]): string => renderSegments(line, width, theme);
   const roles = buildRoleLines(context, width, maxLines).map(draw);
-  const { problems: all } = assessHealth(context);
-  const problems = all.slice(countShownProblems(all, width)).map((problem) => formatProblem(problem, theme.symbols));
-  const alarms = limitLines<Segment>(problems, maxLines, (count) => ({
-    text: `${theme.symbols.alarm} ${count} more alarms (press a to see all)`,
-    tone: 'attention',
-  })).map((alarm) => draw([alarm]));
+  const problems = listUnshownProblems(assessHealth(context).problems, width).slice(0, maxLines);
+  const items = problems.map((problem) => formatProblem(problem, theme.symbols));
+  const alarms = fillWrapped(items, { width, height: maxLines }, theme);
   const height = room - roles.length - alarms.length;
   const annex = renderLinesBelowTable(model, width, height);
   const table = renderList(model, getListing(model), width, height - annex.length);
@@ -93,12 +100,16 @@ function renderBody(model: Model, { columns: width, rows }: Size, room: number):
   };
 }
 
-function renderScrolledPane(model: Model, width: number, room: number): Screen {
+function renderScrolledPane(model: Model, width: number, height: number): Screen {
+  const title = getPaneTitle(model).flatMap((text) =>
+    fillWrapped([{ text, tone: 'strong' }], { width, height: 3 }, model.theme),
+  );
+  const room = height - title.length;
   const all = renderPane(model, width);
   const maxScroll = Math.max(0, all.length - room);
   const from = Math.min(model.ui.scrolled, maxScroll);
   return {
-    lines: all.slice(from, from + room).map((line) => truncate(line, width, model.theme.symbols.more)),
+    lines: [...title, ...all.slice(from, from + room).map((line) => truncate(line, width, model.theme.symbols.more))],
     pageRows: Math.max(1, room - 2),
     maxScroll,
   };
@@ -114,49 +125,10 @@ function renderLinesBelowTable(model: Model, width: number, room: number): strin
   if (annex === undefined) return [];
   const listing = getListing(model);
   const maxLines = Math.max(room - listing.count - 2, Math.floor(room / 3), 1);
-  const [caption = '', ...lines] = annex(getViewContext(model), listing.keyAt(getSelectedIndex(model, listing)) ?? '')
-    .slice(0, maxLines - 1)
-    .map((line) => truncate(`  ${toSafeLine(line)}`, width, theme.symbols.more));
-  return lines.length === 0 ? [] : ['', theme.paint('dim', caption), ...lines];
-}
-
-const PROMPT_PREFIXES: Readonly<Record<Prompt['kind'], string>> = { filter: '/', command: ':', weight: 'weight: ' };
-
-/**
- * The maximum number of lines for a message in the footer. Messages wrap over several lines, because the cause of an
- * error often comes at the end.
- */
-const MAX_NOTE_LINES = 4;
-
-function renderFooter(model: Model, width: number): string[] {
-  const { ui, theme } = model;
-  if (ui.prompt !== null || ui.note === null) return [renderStatusLine(model, width)];
-  return wrapText(toSafeLine(ui.note), width)
-    .slice(0, MAX_NOTE_LINES)
-    .map((line) => theme.paint('attention', line));
-}
-
-function renderStatusLine(model: Model, width: number): string {
-  const { ui, theme } = model;
-  const { more } = theme.symbols;
-  if (ui.prompt !== null)
-    return truncate(`${PROMPT_PREFIXES[ui.prompt.kind]}${toSafeLine(ui.prompt.text)}_`, width, more);
-  if (ui.pane !== 'list') return theme.paint('dim', truncate('Esc back   arrows scroll', width, more));
-  const listing = getListing(model);
-  const { filter } = getListSettings(ui);
-  const place = listing.count === 0 ? '0' : `${getSelectedIndex(model, listing) + 1}/${listing.count}`;
-  const found = [
-    place,
-    ...(filter === '' ? [] : [`/${toSafeLine(filter)}`]),
-    ...(ui.marks.size > 0 ? [`${ui.marks.size} marked`] : []),
-  ].join('  ');
-  const view = getView(ui.place.view);
-  const operations = model.isReadonly ? [] : (view.operationHints ?? ['D drain']);
-  const general = ['/ filter', '< > sort', 'Tab director', 'Enter open', 'd details'];
-  // The last hints are the first to be left out. Keys that work in only one view are the hardest to guess.
-  const keys = view.operationHints === undefined ? [...general, ...operations] : [...operations, ...general];
-  if (view === servicesView) keys.push('o panels');
-  const line = (): string => [found, '? help', ...keys, 'q quit'].join('  ');
-  while (keys.length > 0 && getTextWidth(line()) > width) keys.pop();
-  return theme.paint('dim', truncate(line(), width, more));
+  const [caption = '', ...texts] = annex(getViewContext(model), listing.keyAt(getSelectedIndex(model, listing)) ?? '');
+  const items = texts.map((text): Segment => ({ text, tone: 'plain' }));
+  const lines = fillWrapped(items, { width: width - 2, height: maxLines - 2 }, theme).map((line) => `  ${line}`);
+  return lines.length === 0
+    ? []
+    : ['', renderSegments([{ text: `  ${caption}`, tone: 'dim' }], width, theme), ...lines];
 }

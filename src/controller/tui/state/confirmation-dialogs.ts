@@ -1,44 +1,48 @@
-/** The operations that `lvsctl top` can start, and their confirmation dialogs. Does no I/O. */
+/** The dialogs that confirm an operation. Their refusals and warnings come from the command's plan. Does no I/O. */
 
-import type { AgentState } from '../../../model/status/agent-state.ts';
-import { type ConnectionCounts, countConnections } from '../../../model/status/drain.ts';
-import { formatConnectionCounts, type LiveCluster } from '../data/live-cluster-state.ts';
+import { listFirst } from '../../../model/repeated-lines.ts';
+import { countConnections } from '../../../model/status/drain.ts';
+import { formatConnectionCounts, listCurrentStates, toDirectorViews } from '../data/live-cluster-state.ts';
+import type { Choice, ClusterOperation, Dialog, OperationPlan } from './cluster-operation.ts';
+import type { Model } from './screen-model.ts';
 
-export type ClusterOperation =
-  | {
-      readonly kind: 'drain' | 'undrain' | 'reset-weight';
-      readonly realservers: readonly string[];
-      /** The service to act on. null means all services of these realservers. */
-      readonly service: string | null;
-    }
-  | {
-      readonly kind: 'weight';
-      readonly realservers: readonly string[];
-      readonly service: string;
-      readonly weight: number;
-      /** A duration such as `1h`. null means until the weight is reset. */
-      readonly duration: string | null;
-    }
-  | { readonly kind: 'block'; readonly clients: readonly string[]; readonly duration: string | null }
-  | { readonly kind: 'unblock'; readonly networks: readonly string[] }
-  | { readonly kind: 'failover'; readonly instance: string };
-
-export interface Choice {
-  readonly label: string;
-  /** The operation that this choice starts. null if the choice cancels the dialog. */
-  readonly operation: ClusterOperation | null;
+export interface Offer extends Choice {
+  readonly operation: ClusterOperation;
 }
 
-/** A confirmation dialog. The first choice is always Cancel. */
-export interface Dialog {
-  readonly title: string;
-  /** The text of the dialog. The most important lines come first, because a small screen cuts off the last lines. */
-  readonly lines: readonly string[];
-  readonly choices: readonly Choice[];
-  readonly chosen: number;
-}
+/** The longest list of one kind in a dialog, so that the other kinds are visible too. */
+export const MAX_LINES = 4;
 
-export const CANCEL: Choice = { label: 'Cancel', operation: null };
+/**
+ * Offers the choices that their command would not refuse. A line that applies to only some of them names those.
+ * @param explanation - the lines that do not depend on the choice
+ */
+export function createDialog(
+  model: Model,
+  title: string,
+  offers: readonly Offer[],
+  explanation: readonly string[],
+): Dialog {
+  const views = toDirectorViews(model.cluster, model.nowMs, model.ui.everyMs);
+  const planned = offers.map((offer) => ({ offer, plan: model.plan(views, offer.operation) }));
+  const accepted = planned.filter(({ plan }) => !plan.refusals?.length);
+  const list = (some: typeof planned, part: keyof OperationPlan, prefix: string): string[] => {
+    const all = some.flatMap(({ offer, plan }) => (plan[part] ?? []).map((text) => ({ text, label: offer.label })));
+    const lines = [...Map.groupBy(all, ({ text }) => text)].map(([text, same]) => {
+      const labels = same.length >= some.length ? '' : `[${same.map(({ label }) => label).join('] [')}] `;
+      return `${prefix}${labels}${text}`;
+    });
+    return lines.length > MAX_LINES ? [...lines.slice(0, MAX_LINES), `and ${lines.length - MAX_LINES} more`] : lines;
+  };
+  const lines = [
+    ...list(planned, 'refusals', 'Refused: '),
+    ...list(accepted, 'warnings', 'Warning: '),
+    ...list(accepted, 'steps', ''),
+    ...(accepted.length > 0 ? explanation : []),
+  ];
+  const choices = [{ label: 'Cancel', operation: null }, ...accepted.map(({ offer }) => offer)];
+  return { title, lines, choices, chosen: 0 };
+}
 
 export interface RealserverSelection {
   readonly realservers: readonly string[];
@@ -47,141 +51,87 @@ export interface RealserverSelection {
 }
 
 export function createDrainDialog(
-  cluster: LiveCluster,
+  model: Model,
   kind: 'drain' | 'undrain',
   { realservers, service }: RealserverSelection,
 ): Dialog {
-  const names = realservers.join(', ');
   const verb = kind === 'drain' ? 'Drain' : 'Undrain';
-  const only =
-    service === null ? [] : [{ label: `${verb} in ${service} only`, operation: { kind, realservers, service } }];
-  const explanation =
+  const offers = [...new Set([null, service])].map((scope) => ({
+    label: `${verb} in ${scope === null ? 'all services' : `${scope} only`}`,
+    operation: { kind, realservers, service: scope },
+  }));
+  return createDialog(model, `${verb} ${realservers.join(', ')}?`, offers, [
+    ...formatConnectionLines(model, realservers),
+    '',
     kind === 'drain'
       ? 'Sets weight 0 on every director until undrain. Existing connections continue; no new ones are sent.'
-      : 'Restores the weight on every director. Traffic resumes if the health checks pass.';
-  const quorum = kind === 'drain' ? formatQuorumLines(cluster, { realservers, service: null }, 0) : [];
-  return {
-    title: `${verb} ${names}?`,
-    lines: [...quorum, ...formatConnectionLines(cluster, realservers), '', explanation],
-    choices: [CANCEL, { label: `${verb} in all services`, operation: { kind, realservers, service: null } }, ...only],
-    chosen: 0,
-  };
+      : 'Restores the weight on every director. Traffic resumes if the health checks pass.',
+  ]);
 }
 
 const WEIGHT_DURATIONS = ['10m', '1h'];
 
-/**
- * Creates the dialog for changing the weight of realservers. Weight 0 is treated as a drain, so it gets the same safety
- * checks, such as the check that the service keeps its quorum.
- */
+/** Weight 0 is a drain, so that it gets the same safety checks. */
 export function createWeightDialog(
-  cluster: LiveCluster,
+  model: Model,
   { realservers, service }: RealserverSelection,
   weight: number,
 ): Dialog | null {
   if (service === null || realservers.length === 0) return null;
-  const names = realservers.join(', ');
-  const choices: Choice[] =
+  const offers: Offer[] =
     weight === 0
       ? [{ label: 'Set weight 0', operation: { kind: 'drain', realservers, service } }]
       : [null, ...WEIGHT_DURATIONS].map((duration) => ({
           label: duration === null ? `Set weight ${weight}` : `For ${duration} only`,
           operation: { kind: 'weight', realservers, service, weight, duration },
         }));
-  return {
-    title: `Set the weight of ${names} to ${weight} in ${service}?`,
-    lines: [
-      ...formatQuorumLines(cluster, { realservers, service }, weight),
-      ...formatConnectionLines(cluster, realservers),
-      '',
-      'Overrides the configured weight on every director. The overrides view (8) can remove it again.',
-    ],
-    choices: [CANCEL, ...choices],
-    chosen: 0,
-  };
+  return createDialog(model, `Set the weight of ${realservers.join(', ')} to ${weight} in ${service}?`, offers, [
+    ...formatConnectionLines(model, realservers),
+    '',
+    'Overrides the configured weight on every director. The overrides view (8) can remove it again.',
+  ]);
 }
 
-export function createFailoverDialog({ directors }: LiveCluster, instance: string): Dialog {
-  const directorLines = directors.flatMap(({ name, state }) => {
-    const vrrp = state?.vrrp.instances.find((candidate) => candidate.name === instance);
-    if (state === null || vrrp === undefined) return [];
-    const waits = vrrp.waitingFor === null ? '' : `, waiting for ${vrrp.waitingFor}`;
-    return [`${name}: ${vrrp.state}, priority ${vrrp.priority}${waits}${formatVipConnections(state, vrrp.vips)}`];
+export function createFailoverDialog(model: Model, instance: string): Dialog {
+  const offer: Offer = { label: 'Fail over', operation: { kind: 'failover', instance } };
+  return createDialog(model, `Fail over ${instance} to another director?`, [offer], []);
+}
+
+/** With fewer hosts, a quarter is one host. */
+const MIN_HOSTS_FOR_QUARTERS = 8;
+
+export function createMaintenanceDialog(model: Model, hosts: readonly string[], command: string): Dialog {
+  const offer = (label: string, serial: string): Offer => ({
+    label,
+    operation: { kind: 'maintain', hosts, command, serial },
   });
-  return {
-    title: `Fail over ${instance} to another director?`,
-    lines: [
-      ...directorLines,
+  const quarters = hosts.length < MIN_HOSTS_FOR_QUARTERS ? [] : [offer('One, then 25% at a time', '1,25%')];
+  return createDialog(
+    model,
+    `Maintain ${listFirst(hosts, MIN_HOSTS_FOR_QUARTERS)}?`,
+    [offer('One at a time', '1'), ...quarters],
+    [
+      `command, as root: ${command}`,
       '',
-      'The BACKUP with the highest priority takes over the VIPs, with the whole sync group. ' +
-        'In DR and TUN mode no connection is lost. In NAT mode the failover is refused if any would be lost.',
+      'Each batch leaves service, runs the command, and returns when it is healthy. ' +
+        'The run stops at the first failure. It goes on if you close top.',
     ],
-    choices: [CANCEL, { label: 'Fail over', operation: { kind: 'failover', instance } }],
-    chosen: 0,
-  };
-}
-
-/**
- * Describes the connections to the VIPs. Returns an empty string if no service listens on the VIPs. Firewall mark
- * services are not counted, because the IPVS table does not show their addresses.
- */
-function formatVipConnections({ ipvs }: AgentState, vips: readonly string[]): string {
-  const addresses = new Set(vips.map((vip) => vip.split('/')[0]));
-  const rows = ipvs.services.flatMap(({ address, destinations }) => (addresses.has(address) ? destinations : []));
-  if (rows.length === 0) return '';
-  const sum = (count: keyof ConnectionCounts): number => rows.reduce((all, item) => all + item[count], 0);
-  return `; ${formatConnectionCounts({ active: sum('active'), inactive: sum('inactive'), persistent: sum('persistent') })}`;
-}
-
-function formatConnectionLines({ directors }: LiveCluster, realservers: readonly string[]): string[] {
-  return realservers.slice(0, MAX_LINES).map((realserver) => {
-    const at = directors.flatMap(({ name, state }) => {
-      if (state === null) return [];
-      const services = state.ipvs.services.flatMap((service) => service.name ?? []);
-      return [`${name} ${formatConnectionCounts(countConnections(state, realserver, services))}`];
-    });
-    return `${realserver}: ${at.join('; ') || 'no data'}`;
-  });
-}
-
-/**
- * Formats one line per service with the total realserver weight that would remain after the operation. The totals are
- * based on the current weights in the kernel. Services that would lose their quorum come first.
- */
-function formatQuorumLines(
-  { directors }: LiveCluster,
-  { realservers, service }: RealserverSelection,
-  newWeight: number,
-): string[] {
-  const below = `BELOW quorum: the ${newWeight === 0 ? 'drain' : 'weight'} will be refused`;
-  const lines = directors.flatMap(({ state }) =>
-    (state?.policies ?? []).flatMap(({ name, quorum }) => {
-      if (service !== null && service !== name) return [];
-      const rows = state?.ipvs.services.find((candidate) => candidate.name === name)?.destinations ?? [];
-      const affected = rows.filter((row) => row.weight > 0 && row.name !== null && realservers.includes(row.name));
-      const lost = affected.reduce((sum, { weight }) => sum + weight - newWeight, 0);
-      if (lost <= 0) return [];
-      // During fail-open, realservers have a weight although they do not count as healthy.
-      const left = Math.max(0, quorum.alive - lost);
-      const isBelowQuorum = left < quorum.needed;
-      const verdict = isBelowQuorum ? below : 'enough';
-      return [
-        {
-          isBelowQuorum,
-          text: `${name}: weight ${left} of ${quorum.alive} remains, ${quorum.needed} needed: ${verdict}`,
-        },
-      ];
-    }),
   );
-  const sorted = lines.toSorted((a, b) => Number(b.isBelowQuorum) - Number(a.isBelowQuorum));
-  const all = [...new Set(sorted.map(({ text }) => text))];
-  return all.length <= MAX_LINES
-    ? all
-    : [...all.slice(0, MAX_LINES - 1), `and ${all.length - MAX_LINES + 1} more services`];
 }
 
-/**
- * The maximum number of lines in a list inside a dialog. The limit keeps the dialog's title and choices visible on the
- * smallest supported screen.
- */
-export const MAX_LINES = 4;
+/** Connection sync copies the entries to all directors, so the largest count is the total. */
+function formatConnectionLines({ cluster, nowMs, ui }: Model, realservers: readonly string[]): string[] {
+  const states = listCurrentStates(cluster, nowMs, ui.everyMs);
+  return realservers.slice(0, MAX_LINES).map((realserver) => {
+    const [most] = states
+      .map((state) =>
+        countConnections(
+          state,
+          realserver,
+          state.ipvs.services.flatMap(({ name }) => name ?? []),
+        ),
+      )
+      .toSorted((a, b) => b.active - a.active || b.inactive - a.inactive);
+    return `${realserver}: ${most === undefined ? 'no data' : formatConnectionCounts(most)}`;
+  });
+}

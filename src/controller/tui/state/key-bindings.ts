@@ -4,39 +4,13 @@
  */
 
 import { cloneCluster } from '../data/live-cluster-state.ts';
-import { connectionsView } from '../views/connections-view.ts';
 import { getView, getViewKey, VIEWS } from '../views/registry.ts';
 import { servicesView } from '../views/services-view.ts';
-import type { RowDetails } from '../views/view-interface.ts';
-import {
-  type ClusterOperation,
-  createDrainDialog,
-  createFailoverDialog,
-  createWeightDialog,
-  type RealserverSelection,
-} from './confirmation-dialogs.ts';
-import { createBlockDialog, createRemovalDialog } from './override-dialogs.ts';
-import {
-  getListing,
-  getRowDetails,
-  getSelectedIndex,
-  getSelectedRowDetails,
-  getTargetKeys,
-  type Model,
-} from './screen-model.ts';
-import { type Action, getListSettings, type Prompt, type ViewLocation } from './ui-state.ts';
-
-export type Effect =
-  | { readonly type: 'quit' }
-  | { readonly type: 'interrupt' }
-  | { readonly type: 'suspend' }
-  | { readonly type: 'refresh' }
-  | { readonly type: 'execute'; readonly operation: ClusterOperation };
-
-export type KeyResult = Action | Effect;
-
-/** A pressed key: either a character, or the name of a special key such as `up`, `page-down`, `enter` or `ctrl-c`. */
-export type Key = string;
+import type { Key, KeyResult } from './key-result.ts';
+import { handleRowKey, submitPrompt } from './row-keys.ts';
+import { getListing, getSelectedIndex, getSelectedRowDetails, type Model } from './screen-model.ts';
+import { TIME_KEYS } from './time-keys.ts';
+import { getListSettings, type Prompt, type ViewLocation } from './ui-state.ts';
 
 /**
  * Returns the actions that a key press causes.
@@ -50,7 +24,8 @@ export function handleKey(model: Model, key: Key, pageRows: number, maxScroll = 
   if (ui.dialog !== null) return handleDialogKey(model, key);
   if (ui.prompt !== null) return handlePromptKey(model, ui.prompt, key);
   if (ui.pane !== 'list') return handlePaneKey(model, key, pageRows, maxScroll);
-  return moveSelection(model, key, pageRows) ?? LIST_KEYS[key]?.(model) ?? switchViewByNumber(key);
+  const own = LIST_KEYS[key] ?? TIME_KEYS[key];
+  return moveSelection(model, key, pageRows) ?? own?.(model) ?? handleRowKey(model, key) ?? switchView(key);
 }
 
 function handleDialogKey({ ui: { dialog } }: Model, key: Key): KeyResult[] {
@@ -66,11 +41,11 @@ function handleDialogKey({ ui: { dialog } }: Model, key: Key): KeyResult[] {
   if (key !== 'enter') return [];
   const operation = choices[chosen]?.operation ?? null;
   if (operation === null) return [closed];
-  const progressNote: KeyResult = {
-    type: 'show-note',
-    note: `${dialog.title.replace(/\?$/, '')}: in progress; the result will appear here`,
-  };
-  return [closed, { type: 'unmark-all' }, progressNote, { type: 'execute', operation }];
+  const progress: KeyResult =
+    operation.kind === 'maintain'
+      ? { type: 'navigate', place: { view: 'runs', scope: null } }
+      : { type: 'show-note', note: `${dialog.title.replace(/\?$/, '')}: in progress; the result will appear here` };
+  return [closed, { type: 'unmark-all' }, progress, { type: 'execute', operation }];
 }
 
 function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
@@ -88,7 +63,7 @@ function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
   if (key === 'ctrl-u') return typed('');
   if (key !== 'enter') return isCharacterKey(key) ? typed(prompt.text + key) : [];
   if (prompt.kind === 'filter') return [closed];
-  return [closed, ...(prompt.kind === 'command' ? runPromptCommand(prompt.text) : submitWeight(model, prompt.text))];
+  return [closed, ...(prompt.kind === 'command' ? runPromptCommand(prompt.text) : submitPrompt(model, prompt))];
 }
 
 /**
@@ -110,26 +85,22 @@ function runPromptCommand(text: string): KeyResult[] {
   ];
 }
 
-function submitWeight(model: Model, text: string): KeyResult[] {
-  const weight = Number(text);
-  if (text.trim() === '' || !Number.isInteger(weight) || weight < 0 || weight > 65_535)
-    return [{ type: 'show-note', note: `invalid weight "${text}": expected a number from 0 to 65535` }];
-  const dialog = createWeightDialog(model.cluster, getSelectedRealservers(model), weight);
-  return dialog === null ? ONE_SERVICE_NOTE : [{ type: 'dialog', dialog }];
-}
-
-function handlePaneKey({ ui }: Model, key: Key, pageRows: number, maxScroll: number): KeyResult[] {
+function handlePaneKey(model: Model, key: Key, pageRows: number, maxScroll: number): KeyResult[] {
+  const { ui } = model;
   const now = Math.min(ui.scrolled, maxScroll);
-  const to = (line: number): KeyResult[] => [{ type: 'scroll', to: Math.max(0, line) }];
+  // At its end, a log follows the new lines.
+  const to = (line: number): KeyResult[] => [
+    { type: 'scroll', to: ui.pane === 'output' && line >= maxScroll ? Number.POSITIVE_INFINITY : Math.max(0, line) },
+  ];
   if (key === 'down' || key === 'j') return to(now + 1);
   if (key === 'up' || key === 'k') return to(now - 1);
   if (key === 'page-down' || key === ' ') return to(now + pageRows);
   if (key === 'page-up') return to(now - pageRows);
   if (key === 'home' || key === 'g') return to(0);
   if (key === 'end' || key === 'G') return to(maxScroll);
-  return ['escape', 'q', 'a', 'd', '?', 'enter'].includes(key)
-    ? [{ type: 'pane', pane: 'list' }]
-    : switchViewByNumber(key);
+  if (['escape', 'q', 'a', 'd', '?', 'enter'].includes(key)) return [{ type: 'pane', pane: 'list' }];
+  const showsRow = ui.pane === 'detail' || ui.pane === 'output';
+  return (showsRow ? handleRowKey(model, key) : undefined) ?? switchView(key);
 }
 
 function moveSelection(model: Model, key: Key, pageRows: number): KeyResult[] | undefined {
@@ -155,7 +126,7 @@ function moveSelection(model: Model, key: Key, pageRows: number): KeyResult[] | 
   return found === undefined ? [] : [{ type: 'select', selection: { key: found, index } }];
 }
 
-function switchViewByNumber(key: Key): KeyResult[] {
+function switchView(key: Key): KeyResult[] {
   const view = VIEWS.find((own) => getViewKey(own) === key);
   return view === undefined ? [] : [{ type: 'navigate', place: { view: view.name, scope: null } }];
 }
@@ -183,11 +154,6 @@ const LIST_KEYS: Readonly<Record<Key, (model: Model) => KeyResult[]>> = {
   'ctrl-r': () => [{ type: 'refresh' }],
   enter: drillDown,
   escape: goBack,
-  D: (model) => openDrainDialog(model, 'drain'),
-  U: openRemovalDialog,
-  B: openBlockDialog,
-  W: openWeightPrompt,
-  F: openFailoverDialog,
 };
 
 function setRefreshInterval(everyMs: number | undefined): KeyResult[] {
@@ -219,77 +185,15 @@ function toggleMark(model: Model): KeyResult[] {
 function drillDown(model: Model): KeyResult[] {
   const { drillDownView } = getView(model.ui.place.view);
   const details = getSelectedRowDetails(model);
-  const scope = details?.realserver ?? details?.service ?? details?.instance ?? null;
+  const scope = details?.realserver ?? details?.service ?? details?.instance ?? details?.director ?? null;
   if (drillDownView === null || scope === null) return [{ type: 'pane', pane: 'detail' }];
   const place: ViewLocation = { view: drillDownView, scope };
   return [{ type: 'navigate', place }];
 }
 
-/**
- * Handles the Esc key. If rows are marked, they are unmarked. Otherwise, if a filter is set, the filter is cleared.
- * Otherwise the UI returns to the previous view.
- */
+/** Esc undoes one thing: the marks, the filter, the earlier moment, or the last change of view. */
 function goBack({ ui }: Model): KeyResult[] {
   if (ui.marks.size > 0) return [{ type: 'unmark-all' }];
   if (getListSettings(ui).filter !== '') return [{ type: 'set-list-settings', settings: { filter: '' } }];
-  return [{ type: 'go-back' }];
-}
-
-const READONLY_NOTE: KeyResult[] = [{ type: 'show-note', note: 'operations are disabled by --readonly' }];
-
-function getTargetRows(model: Model): RowDetails[] {
-  return getTargetKeys(model).flatMap((key) => getRowDetails(model, key) ?? []);
-}
-
-function getSelectedRealservers(model: Model): RealserverSelection {
-  const rows = getTargetRows(model);
-  const services = [...new Set(rows.map(({ service }) => service))];
-  const realservers = [...new Set(rows.flatMap(({ realserver }) => realserver ?? []))];
-  return { realservers, service: services.length === 1 ? (services[0] ?? null) : null };
-}
-
-function openDrainDialog(model: Model, kind: 'drain' | 'undrain'): KeyResult[] {
-  if (model.isReadonly) return READONLY_NOTE;
-  const selection = getSelectedRealservers(model);
-  if (selection.realservers.length === 0)
-    return [{ type: 'show-note', note: 'select a realserver, or mark several with space' }];
-  return [{ type: 'dialog', dialog: createDrainDialog(model.cluster, kind, selection) }];
-}
-
-function openBlockDialog(model: Model): KeyResult[] {
-  if (model.isReadonly) return READONLY_NOTE;
-  const clients = [...new Set(getTargetRows(model).flatMap(({ client }) => client ?? []))];
-  if (clients.length === 0) return [{ type: 'show-note', note: 'select a client in the connections view (press 5)' }];
-  return [{ type: 'dialog', dialog: createBlockDialog(model.connections, clients) }];
-}
-
-/** Removes the overrides of the selected rows. For the rows of realservers, this is an undrain. */
-function openRemovalDialog(model: Model): KeyResult[] {
-  if (model.isReadonly) return READONLY_NOTE;
-  const overrides = getTargetRows(model).flatMap(({ override }) => override ?? []);
-  if (overrides.length === 0)
-    return getView(model.ui.place.view) === connectionsView
-      ? [{ type: 'show-note', note: 'select a blocked client; press 8 to list all blocks' }]
-      : openDrainDialog(model, 'undrain');
-  const dialog = createRemovalDialog(overrides);
-  if (dialog === null) return [{ type: 'show-note', note: 'mark overrides of one kind and one service' }];
-  return [{ type: 'dialog', dialog }];
-}
-
-const ONE_SERVICE_NOTE: KeyResult[] = [{ type: 'show-note', note: 'select realservers that belong to one service' }];
-
-function openWeightPrompt(model: Model): KeyResult[] {
-  if (model.isReadonly) return READONLY_NOTE;
-  const { realservers, service } = getSelectedRealservers(model);
-  if (realservers.length === 0 || service === null) return ONE_SERVICE_NOTE;
-  return [{ type: 'prompt', prompt: { kind: 'weight', text: '' } }];
-}
-
-function openFailoverDialog(model: Model): KeyResult[] {
-  if (model.isReadonly) return READONLY_NOTE;
-  const known = model.cluster.directors.flatMap(({ state }) => state?.vrrp.instances.map(({ name }) => name) ?? []);
-  const only = new Set(known).size === 1 ? known[0] : undefined;
-  const instance = getRowDetails(model, getTargetKeys(model)[0])?.instance ?? only;
-  if (instance === undefined) return [{ type: 'show-note', note: 'select an instance in the vrrp view (press 4)' }];
-  return [{ type: 'dialog', dialog: createFailoverDialog(model.cluster, instance) }];
+  return [ui.at === null ? { type: 'go-back' } : { type: 'go-to-time', at: null }];
 }

@@ -1,44 +1,40 @@
 /** The dialogs that block clients and that remove blocks, weight overrides and drains. Does no I/O. */
 
 import { formatQuantity } from '../../../model/input-limits.ts';
-import type { ConnectionReports } from '../data/connection-reports.ts';
 import { describeOverride, type Override } from '../data/overrides.ts';
-import { CANCEL, type Choice, type ClusterOperation, type Dialog, MAX_LINES } from './confirmation-dialogs.ts';
+import type { ClusterOperation, Dialog } from './cluster-operation.ts';
+import { createDialog, MAX_LINES, type Offer } from './confirmation-dialogs.ts';
+import type { Model } from './screen-model.ts';
 
-const BLOCK_DURATIONS = ['10m', '1h', '24h'];
+const BLOCK_DURATIONS = ['10m', '1h', '24h', null];
 
-export function createBlockDialog(connections: ConnectionReports | null, clients: readonly string[]): Dialog {
-  const block = (label: string, duration: string | null): Choice => ({
-    label,
-    operation: { kind: 'block', clients, duration },
-  });
-  return {
-    title: `Block ${clients.join(', ')}?`,
-    lines: [
-      ...clients.slice(0, MAX_LINES).map((client) => `${client}: ${formatClientConnections(connections, client)}`),
-      '',
-      'Every director drops the packets from this address to the balanced services, also those of open connections. ' +
-        'If the address is a proxy or a NAT gateway, all users behind it are blocked.',
-    ],
-    choices: [
-      CANCEL,
-      ...BLOCK_DURATIONS.map((duration) => block(`For ${duration}`, duration)),
-      block('Until unblock', null),
-    ],
-    chosen: 0,
-  };
+export function createBlockDialog(model: Model, clients: readonly string[]): Dialog {
+  const offers = BLOCK_DURATIONS.map(
+    (duration): Offer => ({
+      label: duration === null ? 'Until unblock' : `For ${duration}`,
+      operation: { kind: 'block', clients, duration },
+    }),
+  );
+  return createDialog(model, `Block ${clients.join(', ')}?`, offers, [
+    ...clients
+      .slice(0, MAX_LINES)
+      .map((client) => `${client}: ${formatQuantity(countConnections(model, client), 'connection')}`),
+    '',
+    'Every director drops the packets from this address to the balanced services, also those of open connections. ' +
+      'If the address is a proxy or a NAT gateway, all users behind it are blocked.',
+  ]);
 }
 
-function formatClientConnections(connections: ConnectionReports | null, client: string): string {
-  const counts = [...(connections?.reports ?? [])].map(([director, { groups }]) => {
-    const count = groups.reduce((sum, group) => sum + (group.client === client ? group.connections : 0), 0);
-    return `${formatQuantity(count, 'connection')} on ${director}`;
-  });
-  return counts.join(', ');
+/** Connection sync copies the entries to all directors, so the largest count is the total. */
+function countConnections({ connections }: Model, client: string): number {
+  const counts = [...(connections?.reports.values() ?? [])].map(({ groups }) =>
+    groups.reduce((sum, group) => sum + (group.client === client ? group.connections : 0), 0),
+  );
+  return Math.max(0, ...counts);
 }
 
 /** Returns null if one command cannot remove all of the overrides. */
-export function createRemovalDialog(overrides: readonly Override[]): Dialog | null {
+export function createRemovalDialog(model: Model, overrides: readonly Override[]): Dialog | null {
   const [first] = overrides;
   if (first === undefined) return null;
   const { kind, service } = first;
@@ -53,10 +49,6 @@ export function createRemovalDialog(overrides: readonly Override[]): Dialog | nu
     (override) =>
       `${describeOverride(override)}; set by ${override.owner}${override.reason === null ? '' : `: ${override.reason}`}`,
   );
-  return {
-    title: `${verb} ${targets.join(', ')}?`,
-    lines: [...new Set(lines)].slice(0, MAX_LINES),
-    choices: [CANCEL, { label: kind === 'weight' ? 'Reset the weight' : verb, operation }],
-    chosen: 0,
-  };
+  const offer = { label: kind === 'weight' ? 'Reset the weight' : verb, operation };
+  return createDialog(model, `${verb} ${targets.join(', ')}?`, [offer], [...new Set(lines)].slice(0, MAX_LINES));
 }

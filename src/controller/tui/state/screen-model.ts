@@ -10,7 +10,8 @@ import type { Listing } from '../layout/filtered-sorted-table.ts';
 import type { Theme } from '../layout/theme.ts';
 import { getView } from '../views/registry.ts';
 import type { RowDetails, ViewContext } from '../views/view-interface.ts';
-import { getListSettings, type UiState } from './ui-state.ts';
+import type { Planner } from './cluster-operation.ts';
+import { getListSettings, type Inspection, type UiState } from './ui-state.ts';
 
 export interface Model {
   readonly cluster: LiveCluster;
@@ -19,18 +20,33 @@ export interface Model {
   readonly nowMs: number;
   readonly connections: ConnectionReports | null;
   readonly runs: readonly KnownRun[];
+  /** The last moment that was loaded for `ui.at`. The states in it count as arrived at the time 0. */
+  readonly past: { readonly at: number; readonly cluster: LiveCluster } | null;
+  readonly output: InspectionOutput | null;
   readonly theme: Theme;
   readonly isReadonly: boolean;
+  readonly plan: Planner;
 }
 
-/**
- * Returns the data that the views display. This is normally the live data. While the screen is paused, it is the copy
- * that was taken when the pause began.
- */
-export function getViewContext({ cluster, ui, nowMs, connections, runs, theme }: Model): ViewContext {
-  const { everyMs, perspective, place, frozen } = ui;
-  const shown = frozen ?? { cluster, nowMs };
-  return { ...shown, everyMs, perspective, scope: place.scope, connections, runs, symbols: theme.symbols };
+export interface InspectionOutput {
+  readonly inspection: Inspection;
+  /** Such as `following`, or why the output has ended. */
+  readonly status: string;
+  /** The text as the host has sent it. */
+  readonly lines: readonly string[];
+}
+
+/** Returns the live data, the copy that was taken when the pause began, or an earlier moment. */
+function getShownData({ cluster, nowMs, ui, past }: Model): Pick<Model, 'cluster' | 'nowMs'> {
+  return ui.at !== null && past !== null ? { cluster: past.cluster, nowMs: 0 } : (ui.frozen ?? { cluster, nowMs });
+}
+
+export function getViewContext(model: Model): ViewContext {
+  const { ui, connections, runs, theme } = model;
+  const { everyMs, perspective, place, frozen, at, zoom } = ui;
+  const timeline = { cluster: frozen?.cluster ?? model.cluster, at, zoom };
+  const { symbols } = theme;
+  return { ...getShownData(model), timeline, everyMs, perspective, scope: place.scope, connections, runs, symbols };
 }
 
 let last: { readonly model: Model; readonly listing: Listing } | null = null;
@@ -51,7 +67,7 @@ export function getListing(model: Model): Listing {
  * precision.
  */
 function isSameList(a: Model, b: Model): boolean {
-  const [first, second] = [a.ui.frozen ?? a, b.ui.frozen ?? b];
+  const [first, second] = [getShownData(a), getShownData(b)];
   return (
     first.cluster === second.cluster &&
     a.connections === b.connections &&

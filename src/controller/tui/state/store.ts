@@ -13,7 +13,8 @@ import {
   toDirectorViews,
   updateCluster,
 } from '../data/live-cluster-state.ts';
-import { type Effect, handleKey, type Key } from './key-bindings.ts';
+import { handleKey } from './key-bindings.ts';
+import { type Effect, isEffect, type Key } from './key-result.ts';
 import type { Model } from './screen-model.ts';
 import { type Action, reduce } from './ui-state.ts';
 
@@ -43,6 +44,7 @@ export class Store {
   readonly #verify: Verifier;
   #verified = { nextMs: Number.NEGATIVE_INFINITY, staleFlags: '' };
   readonly #listeners = new Set<() => void>();
+  #hiders = 0;
   #timer: NodeJS.Timeout | undefined;
   #pauseMs: number = REPAINT_DELAY.least;
 
@@ -101,6 +103,22 @@ export class Store {
     if (now - nowMs >= AGE_REFRESH_MS || hasChanged) this.set({});
   }
 
+  /** Whether another program or a prompt has the terminal, so that nothing may be drawn. */
+  get isHidden(): boolean {
+    return this.#hiders > 0;
+  }
+
+  async hideDuring(work: () => Promise<void>): Promise<void> {
+    this.#hiders += 1;
+    this.#paint();
+    try {
+      await work();
+    } finally {
+      this.#hiders -= 1;
+      this.#paint();
+    }
+  }
+
   end(): void {
     clearTimeout(this.#timer);
     this.#listeners.clear();
@@ -132,8 +150,4 @@ export class Store {
     const tookMs = this.#now() - startMs;
     this.#pauseMs = Math.min(REPAINT_DELAY.most, Math.max(REPAINT_DELAY.least, tookMs * REPAINT_DELAY.share));
   }
-}
-
-function isEffect(step: Action | Effect): step is Effect {
-  return ['quit', 'interrupt', 'suspend', 'refresh', 'execute'].includes(step.type);
 }

@@ -6,7 +6,7 @@
 import { nextPerspective, type Perspective, SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster-state.ts';
 import { DEFAULT_LIST_SETTINGS, type ListSettings } from '../layout/filtered-sorted-table.ts';
-import type { Dialog } from './confirmation-dialogs.ts';
+import type { Dialog } from './cluster-operation.ts';
 
 /**
  * A location in the UI: a view, and the object to which the view is restricted. The Esc key returns to the previous
@@ -25,8 +25,17 @@ export interface Selection {
 }
 
 export interface Prompt {
-  readonly kind: 'filter' | 'command' | 'weight';
+  readonly kind: 'filter' | 'command' | 'weight' | 'maintain';
   readonly text: string;
+}
+
+/** What the output pane shows. */
+export interface Inspection {
+  readonly kind: 'log' | 'doctor';
+  readonly host: string;
+  /** Whether the host was selected as a realserver. It can be a director too. */
+  readonly isRealserver: boolean;
+  readonly service: string | null;
 }
 
 export interface UiState {
@@ -37,13 +46,18 @@ export interface UiState {
   readonly selections: Readonly<Record<string, Selection>>;
   readonly perspective: Perspective;
   readonly marks: ReadonlySet<string>;
-  readonly pane: 'list' | 'help' | 'detail' | 'alarms';
-  /** The first visible line of the help, details or alarms pane. */
+  readonly pane: 'list' | 'help' | 'detail' | 'alarms' | 'output';
+  readonly inspection: Inspection | null;
+  /** The first visible line of the pane. Infinity keeps its end visible. */
   readonly scrolled: number;
   readonly prompt: Prompt | null;
   readonly dialog: Dialog | null;
   /** The data that is displayed while the screen is paused. */
   readonly frozen: { readonly cluster: LiveCluster; readonly nowMs: number } | null;
+  /** The earlier moment to show, on the directors' clock. null shows the present. */
+  readonly at: number | null;
+  /** The seconds in one column of a graph. null fits the whole history. */
+  readonly zoom: number | null;
   readonly everyMs: number;
   /** Whether the operator has hidden the panels of the services view. */
   readonly isTableOnly: boolean;
@@ -64,6 +78,9 @@ export type Action =
   | { readonly type: 'prompt'; readonly prompt: Prompt | null }
   | { readonly type: 'dialog'; readonly dialog: Dialog | null }
   | { readonly type: 'freeze'; readonly frozen: UiState['frozen'] }
+  | { readonly type: 'inspect'; readonly inspection: Inspection }
+  | { readonly type: 'go-to-time'; readonly at: number | null }
+  | { readonly type: 'zoom'; readonly zoom: number | null }
   | { readonly type: 'set-interval'; readonly everyMs: number }
   | { readonly type: 'toggle-panels' }
   | { readonly type: 'show-note'; readonly note: string | null };
@@ -117,7 +134,10 @@ export function createUiState({ view, looks, everyMs, isTableOnly }: Preferences
     scrolled: 0,
     prompt: null,
     dialog: null,
+    inspection: null,
     frozen: null,
+    at: null,
+    zoom: null,
     everyMs,
     isTableOnly: isTableOnly ?? false,
     note: null,
@@ -157,7 +177,7 @@ export function reduce(ui: UiState, action: Action): UiState {
     case 'next-perspective':
       return { ...ui, perspective: nextPerspective(ui.perspective, action.directors) };
     case 'pane':
-      return { ...ui, pane: action.pane, scrolled: 0 };
+      return { ...ui, pane: action.pane, scrolled: 0, note: null };
     case 'scroll':
       return { ...ui, scrolled: action.to };
     case 'prompt':
@@ -165,7 +185,15 @@ export function reduce(ui: UiState, action: Action): UiState {
     case 'dialog':
       return { ...ui, dialog: action.dialog };
     case 'freeze':
-      return { ...ui, frozen: action.frozen };
+      return { ...ui, frozen: action.frozen, at: null };
+    case 'inspect': {
+      const scrolled = action.inspection.kind === 'log' ? Number.POSITIVE_INFINITY : 0;
+      return { ...ui, pane: 'output', inspection: action.inspection, scrolled, note: null };
+    }
+    case 'go-to-time':
+      return { ...ui, at: action.at, frozen: null, note: null };
+    case 'zoom':
+      return { ...ui, zoom: action.zoom };
     case 'set-interval':
       return { ...ui, everyMs: action.everyMs };
     case 'toggle-panels':

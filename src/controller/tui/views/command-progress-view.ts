@@ -1,16 +1,17 @@
 /**
- * View 7 of `lvsctl top`: the progress, per target host, of commands such as `lvsctl apply`, `lvsctl maintain` and
- * `lvsctl play`. Only commands that were started on the same computer as `lvsctl top` are shown.
+ * View 7 of `lvsctl top`: the progress, per target host, of commands such as `lvsctl apply` and `lvsctl maintain`.
  */
 
 import {
   getHostStateCell,
   getLatestHostActivity,
+  getStartTime,
   type HostActivity,
   type KnownRun,
 } from '../data/command-progress-per-host.ts';
+import { getClusterTime } from '../data/live-cluster-state.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
-import { formatDateTime, formatTime } from '../layout/value-format.ts';
+import { formatEventTime, formatTime } from '../layout/value-format.ts';
 import { NO_TARGET, type TopView, type ViewContext } from './view-interface.ts';
 
 interface Row {
@@ -25,7 +26,7 @@ interface Row {
 
 export const runsView: TopView = {
   name: 'runs',
-  description: 'per-host progress of apply, maintain, play and similar commands on this machine',
+  description: 'progress of apply and maintain from any machine, and of other commands on this one',
   list: (context, settings) => createListing(buildTable(context), settings),
   describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -34,8 +35,26 @@ export const runsView: TopView = {
     const facts = events
       .slice(-100)
       .map(({ at, host, what }): [string, string] => [formatTime(at), host === null ? what : `${host}: ${what}`]);
-    return { ...NO_TARGET, facts: [['Run', `lvsctl ${row.run.command}`], ...facts] };
+    const { id, command, who, state } = row.run;
+    const stop = `after the current batch or host: run kill -INT ${id.split('-')[1]} as ${who}`;
+    const head: [string, string][] = [
+      ['Run', `lvsctl ${command}`],
+      ['Started by', who],
+    ];
+    const host = row.host?.host ?? null;
+    const isDirector = context.cluster.directors.some(({ name }) => name === host);
+    return {
+      ...NO_TARGET,
+      ...(isDirector ? { director: host } : { realserver: host }),
+      facts: [...head, ...(state === 'running' ? [['To stop it', stop] as const] : []), ...facts],
+    };
   },
+  annex: (context, key) => {
+    const row = buildRows(context).find((candidate) => candidate.key === key);
+    const text = row && getActivity(row);
+    return text ? [row.host === null ? 'Last message of the run' : `Last message about ${row.host.host}`, text] : [];
+  },
+  operationHints: [],
   drillDownView: null,
 };
 
@@ -46,37 +65,49 @@ function buildRows({ runs }: ViewContext): Row[] {
   ]);
 }
 
+function getActivity({ run, host }: Row): string {
+  if (host !== null) return host.what;
+  if (run.state === 'silent') return 'the command has died, or no longer reaches the directors';
+  return run.events.findLast((event) => event.host === null)?.what ?? '';
+}
+
 function buildTable(context: ViewContext): TableDefinition<Row> {
   const { symbols } = context;
   const formatState = ({ run, host }: Row): string => {
-    if (host === null) return run.isRunning ? 'running' : 'ended';
-    return getHostStateCell(host.finish, run.isRunning, symbols).text;
+    if (host !== null) return getHostStateCell(host.finish, run.state === 'running', symbols).text;
+    const labels = {
+      running: 'running',
+      ended: 'ended',
+      failed: `${symbols.fault} failed`,
+      silent: `${symbols.unknown} silent`,
+    };
+    return labels[run.state];
   };
-  const getStartTime = ({ run }: Row): number => Number(run.id.split('-')[0]);
   return {
     columns: [
       { title: 'Run', text: ({ run, host }) => (host === null ? `lvsctl ${run.command}` : `  ${host.host}`) },
       {
         title: 'State',
         text: formatState,
-        tone: (row) => (row.host?.finish === 'bad' ? 'bad' : row.host === null ? 'strong' : 'plain'),
+        tone: ({ run, host }) =>
+          (host ? host.finish === 'bad' : run.state === 'failed') ? 'bad' : host ? 'plain' : 'strong',
       },
       {
         title: 'Time (UTC)',
         dropOrder: 2,
-        text: (row) => (row.host === null ? formatDateTime(getStartTime(row)) : formatTime(row.host.at)),
-        value: getStartTime,
+        text: ({ run, host }) => formatEventTime(host?.at ?? getStartTime(run), getClusterTime(context.cluster)),
+        value: ({ run }) => getStartTime(run),
       },
       {
         title: 'Activity',
         isWide: true,
-        text: ({ run, host }) => host?.what ?? run.events.findLast((event) => event.host === null)?.what ?? '',
+        text: (row) => (row.host === null ? `by ${row.run.who}` : row.host.what),
       },
     ],
     rows: buildRows(context),
     getKey: ({ key }) => key,
     isChild: ({ host }) => host !== null,
-    caption: 'Runs on this machine',
-    empty: 'no runs on this machine yet',
+    caption: 'Runs',
+    empty: 'no runs yet',
   };
 }

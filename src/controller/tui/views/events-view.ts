@@ -1,5 +1,5 @@
 /** View 6 of `lvsctl top`: the events of all directors, newest first. */
-import type { AgentEvent } from '../../../model/status/event.ts';
+import type { ClusterEvent } from '../data/cluster-events.ts';
 import { getClusterTime } from '../data/live-cluster-state.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
@@ -13,17 +13,24 @@ export const eventsView: TopView = {
   describe: ({ cluster, symbols }, key) => {
     const event = cluster.events.find((candidate) => getEventKey(candidate) === key);
     if (event === undefined) return null;
-    const { at, director, level, kind, message, fields } = event;
+    const { at, director, directors, level, kind, message, fields } = event;
     const more = Object.entries(fields).map(([name, value]): [string, string] => [name, String(value)]);
     const facts: [string, string][] = [
       ['Time', `${formatDateTime(at)} UTC`],
-      ['Director', director],
+      ['Director', directors.join(', ')],
       ['Level', level],
       ['Kind', kind],
       ['Message', formatEventMessage(message, symbols)],
       ...more,
     ];
-    return { ...NO_TARGET, director, facts };
+    const [realserver, service] = [fields['realserver'], fields['service']].map((names) =>
+      typeof names === 'string' && !names.includes(',') ? names : null,
+    );
+    return { ...NO_TARGET, director, ...(realserver && { realserver, service: service ?? null }), facts };
+  },
+  annex: ({ cluster, symbols }, key) => {
+    const event = cluster.events.findLast((candidate) => getEventKey(candidate) === key);
+    return event === undefined ? [] : ['Selected event', formatEventMessage(event.message, symbols)];
   },
   drillDownView: null,
 };
@@ -36,18 +43,22 @@ export function formatEventMessage(message: string, symbols: Symbols): string {
   return message.replaceAll('→', symbols.to);
 }
 
-function getEventKey({ director, seq, at }: AgentEvent): string {
+export function formatDirectors({ directors }: ClusterEvent): string {
+  return directors.length > 3 ? `${directors[0]}+${directors.length - 1}` : directors.join(',');
+}
+
+function getEventKey({ director, seq, at }: ClusterEvent): string {
   return `${director} ${seq} ${at}`;
 }
 
-function buildTable({ cluster, scope, symbols }: ViewContext): TableDefinition<AgentEvent> {
+function buildTable({ cluster, scope, symbols }: ViewContext): TableDefinition<ClusterEvent> {
   const now = getClusterTime(cluster);
-  const isInScope = ({ message, fields }: AgentEvent): boolean =>
-    scope === null || message.includes(scope) || Object.values(fields).includes(scope);
+  const isInScope = ({ message, fields, directors }: ClusterEvent): boolean =>
+    scope === null || directors.includes(scope) || message.includes(scope) || Object.values(fields).includes(scope);
   return {
     columns: [
       { title: 'Time (UTC)', text: ({ at }) => formatEventTime(at, now), value: ({ at }) => at },
-      { title: 'Director', text: ({ director }) => director },
+      { title: 'Director', text: formatDirectors },
       {
         title: 'Level',
         dropOrder: 2,
@@ -55,7 +66,7 @@ function buildTable({ cluster, scope, symbols }: ViewContext): TableDefinition<A
         tone: ({ level }) => (level === 'error' ? 'bad' : level === 'warning' ? 'attention' : 'plain'),
       },
       { title: 'Kind', dropOrder: 1, text: ({ kind }) => kind },
-      { title: 'Message', isWide: true, text: ({ message }) => formatEventMessage(message, symbols) },
+      { title: 'Message', isWide: true, keepsEnd: true, text: ({ message }) => formatEventMessage(message, symbols) },
     ],
     rows: cluster.events.filter(isInScope).toReversed(),
     getKey: getEventKey,

@@ -15,7 +15,8 @@ export function getIpvsRowDetails(context: ViewContext, key: string): RowDetails
     ...describeService(row),
     ...row.all.flatMap((entry) => (entry === undefined ? [] : describeOnDirector(entry, row))),
   ];
-  return { ...NO_TARGET, service: row.shown.service.name, realserver, facts };
+  const director = row.kind === 'service' ? row.shown.director.name : null;
+  return { ...NO_TARGET, service: row.shown.service.name, realserver, director, facts };
 }
 
 function describeService(row: TableRow): [string, string][] {

@@ -11,7 +11,7 @@ import {
   SERVING_DIRECTOR,
   type TableRow,
 } from '../data/ipvs-rows.ts';
-import { renderSparkline } from '../data/rate-history.ts';
+import { renderSparkline } from '../layout/charts.ts';
 import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
 import { getIpvsRowDetails } from './ipvs-row-details.ts';
 import { createRateColumn, formatServiceTitle } from './services-view.ts';
@@ -47,7 +47,7 @@ function buildTable(context: ViewContext): TableDefinition<TableRow> {
       {
         title: 'CPS trend',
         dropOrder: 2,
-        text: (row) => renderSparkline(getRowTrend(row), symbols.bars),
+        text: (row) => renderSparkline([...getRowTrend(row)], symbols),
         value: (row) => getRowTrend(row).at(-1) ?? 0,
       },
       {

@@ -1,13 +1,15 @@
 /**
  * View 3 of `lvsctl top`: every health check of every realserver, with one row for each director that runs the check.
  */
+
 import type { CheckState } from '../../../model/status/agent-state.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
 import { findChecks, findDrain, getRealserverHealth, markStale } from '../data/health-labels.ts';
 import { SERVING_DIRECTOR } from '../data/ipvs-rows.ts';
 import { getStaleAge, type LiveDirector } from '../data/live-cluster-state.ts';
-import { createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
-import { formatCount, formatDateTime, formatLatency } from '../layout/value-format.ts';
+import { keepsHistory } from '../data/timeline.ts';
+import { type Column, createListing, type TableDefinition } from '../layout/filtered-sorted-table.ts';
+import { formatCount, formatDateTime, formatLatency, formatPercent } from '../layout/value-format.ts';
 import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './view-interface.ts';
 
 interface Row {
@@ -25,7 +27,7 @@ interface Row {
 export const realserversView: TopView = {
   name: 'realservers',
   shortName: 'reals',
-  description: 'health checks (status, latency, last error) and remaining connections of each realserver',
+  description: 'health checks (status, loss, latency, last error) and remaining connections of each realserver',
   list: (context, settings) => createListing(buildTable(context), settings),
   describe: (context, key) => {
     const row = buildRows(context).find((candidate) => candidate.key === key);
@@ -34,17 +36,41 @@ export const realserversView: TopView = {
     const facts: [string, string][] = [['Realserver', realserver], ['Service', service], ...describeCheck(row)];
     return { ...NO_TARGET, service, realserver, facts };
   },
+  annex: (context, key) => {
+    const check = findCheck(context, key);
+    return check?.lastError ? [`Last error of ${check.realserver}`, check.lastError] : [];
+  },
   drillDownView: 'connections',
 };
 
+/** This runs for each key press, so it builds no rows. */
+function findCheck({ cluster }: ViewContext, key: string): CheckState | undefined {
+  const director = cluster.directors.find(({ name }) => key.startsWith(`${name} `));
+  return director?.state?.checks.find((check) => check.lastError !== null && getKey(director, check, check) === key);
+}
+
+function getKey(
+  { name }: LiveDirector,
+  { service, realserver }: Pick<Row, 'service' | 'realserver'>,
+  check: CheckState | null,
+): string {
+  return `${name} ${service} ${realserver} ${check?.check ?? ''}${check?.port ?? ''}`;
+}
+
 function describeCheck({ director, check }: Row): [string, string][] {
   if (check === null) return [['Check', 'none']];
-  const { verdict, since, lastError, latencyMs } = check;
+  const { verdict, since, lastError, latencyMs, loss, usualLatencyMs = null, worstLatencyMs = null } = check;
   return [
     ['Checked by', director.name],
     ['Check', check.check],
     ['Status', `${verdict} since ${formatDateTime(since)} UTC`],
     ['Latency', latencyMs === null ? 'no response yet' : `${latencyMs.toFixed(1)} ms`],
+    [
+      'Last 5-10 min',
+      keepsHistory(director)
+        ? `loss ${formatLoss(loss)}, usual latency ${formatLatency(usualLatencyMs)}, worst ${formatLatency(worstLatencyMs)}`
+        : 'this agent is too old to report loss and latencies',
+    ],
     ['Last error', lastError ?? 'none'],
   ];
 }
@@ -64,31 +90,36 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
       },
       {
         title: 'For',
-        dropOrder: 4,
+        dropOrder: 5,
         align: 'right',
         text: (row) => (row.check === null ? '-' : formatAge(at(row) - row.check.since)),
         value: (row) => (row.check === null ? 0 : at(row) - row.check.since),
       },
       {
-        title: 'Latency',
+        title: 'Loss',
         dropOrder: 3,
         align: 'right',
-        text: ({ check }) => formatLatency(check?.latencyMs ?? null),
-        value: ({ check }) => check?.latencyMs ?? 0,
+        text: ({ check }) => formatLoss(check?.loss),
+        value: ({ check }) => check?.loss ?? 0,
+        tone: ({ check }) => (check?.loss ? 'attention' : 'plain'),
       },
+      // An older agent reports only the last latency.
+      createLatencyColumn('Latency', (check) => check.usualLatencyMs ?? check.latencyMs),
+      createLatencyColumn('Worst', (check) => check.worstLatencyMs ?? null),
       {
         title: 'Weight',
-        dropOrder: 5,
+        dropOrder: 6,
         align: 'right',
         text: ({ weight }) => (weight === null ? '-' : String(weight)),
         value: ({ weight }) => weight ?? 0,
       },
       { title: 'Conns', align: 'right', text: (row) => formatConnections(row), value: ({ left }) => left },
-      { title: 'Check', dropOrder: 6, text: ({ check }) => check?.check ?? '' },
+      { title: 'Check', dropOrder: 7, text: ({ check }) => check?.check ?? '' },
       {
         title: 'Last error',
-        dropOrder: 2,
+        dropOrder: 4,
         isWide: true,
+        keepsEnd: true,
         text: ({ check }) => check?.lastError ?? '',
         tone: ({ check }) => (check?.verdict === 'down' ? 'bad' : 'dim'),
       },
@@ -97,6 +128,20 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
     getKey: ({ key }) => key,
     caption: context.scope === null ? 'Realserver checks' : `Checks of ${context.scope}   (Esc: all)`,
     empty: getEmptyMessage(context.cluster, 'no realservers'),
+  };
+}
+
+function formatLoss(loss: number | undefined): string {
+  return loss === undefined ? '-' : formatPercent(loss);
+}
+
+function createLatencyColumn(title: string, read: (check: CheckState) => number | null): Column<Row> {
+  return {
+    title,
+    dropOrder: 3,
+    align: 'right',
+    text: ({ check }) => formatLatency(check && read(check)),
+    value: ({ check }) => (check && read(check)) ?? 0,
   };
 }
 
@@ -128,7 +173,7 @@ function buildRows({ cluster: { directors }, perspective, scope }: ViewContext):
     const totals = sumByRealserver(state.ipvs.services);
     const buildRow = ({ service, realserver }: Pick<Row, 'service' | 'realserver'>, check: CheckState | null): Row => {
       const found = totals.get(`${service} ${realserver}`);
-      const key = `${director.name} ${service} ${realserver} ${check?.check ?? ''}${check?.port ?? ''}`;
+      const key = getKey(director, { service, realserver }, check);
       return { key, director, service, realserver, check, left: found?.left ?? 0, weight: found?.weight ?? null };
     };
     const unchecked = [...totals.values()].filter(

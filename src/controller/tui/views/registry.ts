@@ -3,6 +3,7 @@
 import { bgpView } from './bgp-view.ts';
 import { runsView } from './command-progress-view.ts';
 import { connectionsView } from './connections-view.ts';
+import { directorsView } from './directors-view.ts';
 import { eventsView } from './events-view.ts';
 import { overridesView } from './overrides-view.ts';
 import { ratesView } from './rates-view.ts';
@@ -24,11 +25,12 @@ export const VIEWS: readonly TopView[] = [
   overridesView,
   bgpView,
   vipsView,
+  directorsView,
 ];
 
 /** The tenth view has the key `0`. */
 export function getViewKey(view: TopView): string {
-  return String((VIEWS.indexOf(view) + 1) % 10);
+  return view.key ?? String((VIEWS.indexOf(view) + 1) % 10);
 }
 
 export function getView(name: string): TopView {

@@ -5,6 +5,7 @@ import type { ConnectionReports } from '../data/connection-reports.ts';
 import type { Perspective } from '../data/ipvs-rows.ts';
 import type { LiveCluster } from '../data/live-cluster-state.ts';
 import type { Override } from '../data/overrides.ts';
+import type { Timeline } from '../data/timeline.ts';
 import type { Listing, ListSettings } from '../layout/filtered-sorted-table.ts';
 import type { Symbols } from '../layout/theme.ts';
 
@@ -15,6 +16,7 @@ export interface ViewContext {
    * clock.
    */
   readonly nowMs: number;
+  readonly timeline: Timeline;
   readonly everyMs: number;
   readonly perspective: Perspective;
   /**
@@ -49,6 +51,8 @@ export const NO_TARGET: Omit<RowDetails, 'facts'> = { service: null, realserver:
 export interface TopView {
   readonly name: string;
   readonly shortName?: string;
+  /** The key that opens the view. By default it is the view's number. */
+  readonly key?: string;
   /** A one-line description for the help pane (`?`). */
   readonly description: string;
   /** Whether the header lists the view for this cluster. By default it does. */
@@ -62,7 +66,7 @@ export interface TopView {
   readonly annex?: (context: ViewContext, key: string) => readonly string[];
   /**
    * The footer's hints for the keys that change the cluster.
-   * @default ['D drain']
+   * @default ['D drain', 'M maintain']
    */
   readonly operationHints?: readonly string[];
   /** The name of the view that the Enter key opens. That view shows only the object in the selected row. */

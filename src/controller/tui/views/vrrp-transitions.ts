@@ -1,7 +1,7 @@
 /** Formats the state transitions of a VRRP instance from the events of all directors. Does no I/O. */
 import { getClusterTime } from '../data/live-cluster-state.ts';
 import { formatEventTime } from '../layout/value-format.ts';
-import { formatEventMessage } from './events-view.ts';
+import { formatDirectors, formatEventMessage } from './events-view.ts';
 import type { ViewContext } from './view-interface.ts';
 
 const MAX_TRANSITIONS = 8;
@@ -14,7 +14,7 @@ export function formatTransitions({ cluster, symbols }: ViewContext, instance: s
     .slice(-MAX_TRANSITIONS)
     .toReversed()
     .map(
-      ({ at, director, message }) =>
-        `${formatEventTime(at, now)}  ${director}  ${formatEventMessage(message, symbols).replace(`${instance}: `, '')}`,
+      (event) =>
+        `${formatEventTime(event.at, now)}  ${formatDirectors(event)}  ${formatEventMessage(event.message, symbols).replace(`${instance}: `, '')}`,
     );
 }

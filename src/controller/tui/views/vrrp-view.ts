@@ -46,6 +46,7 @@ export const vrrpView: TopView = {
     const caption = `${reasons.length > 0 ? 'Roles and last' : 'Last'} transitions of ${row.name} (UTC)`;
     return [caption, ...reasons.flatMap(splitReason), ...formatTransitions(context, row.name)];
   },
+  operationHints: ['F failover'],
   drillDownView: 'events',
 };
 
@@ -103,7 +104,7 @@ function buildTable(context: ViewContext): TableDefinition<Row> {
         dropOrder: 2,
         text: ({ instance }) => (instance?.state === 'MASTER' ? instance.vips.join(' ') : ''),
       },
-      { title: 'Cause', dropOrder: 1, isWide: true, text: ({ instance }) => formatCause(instance) },
+      { title: 'Cause', dropOrder: 1, isWide: true, keepsEnd: true, text: ({ instance }) => formatCause(instance) },
     ],
     rows: buildRows(context),
     getKey: ({ key }) => key,

@@ -102,7 +102,8 @@ function expectSameVerdict({ printedAlarms, status, top, doctor, apply, updated 
   const problems = doctor.filter(({ severity }) => severity === 'problem');
   const isFailing = top.some(({ severity }) => severity === 'failing');
   expect(status.alarms).toEqual(printedAlarms);
-  expect(top.map(({ text }) => text)).toEqual(expect.arrayContaining(status.alarms));
+  const perDirector = top.flatMap(({ text }) => DIRECTORS.map((name) => text.replace(/^lb1, lb2:/, `${name}:`)));
+  expect(perDirector).toEqual(expect.arrayContaining(status.alarms));
   // A single failing realserver is a row in the tables of status, and no alarm.
   for (const { what, code } of doctor) if (code !== 'state.realserver_down') expect(status.alarms).toContain(what);
   if (!apply.passed || isFailing) expect(problems).not.toEqual([]);

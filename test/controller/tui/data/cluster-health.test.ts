@@ -82,7 +82,7 @@ it.each<[string, Change, Change, RegExp]>([
   ['there are two MASTERs', same, role({ state: 'MASTER' }), /FAILING +public has 2 MASTERs/],
   ['there is no MASTER', role({ state: 'FAULT' }), role({ state: 'FAULT' }), /FAILING +public has no MASTER/],
   ['only the MASTER is silent', null, same, /^ \? UNKNOWN +lb1: no response/],
-  ['both directors are silent', null, null, /UNKNOWN +lb1: no response/],
+  ['both directors are silent', null, null, /UNKNOWN +lb1, lb2: no response/],
   [
     'a check has no result',
     checks({ verdict: 'unknown', latencyMs: null }),

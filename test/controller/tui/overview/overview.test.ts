@@ -134,8 +134,9 @@ describe('the layout', () => {
         expect(lines).toHaveLength(rows);
         expect(lines.join('')).not.toMatch(/[\p{Cc}\u202e]/u);
         expect(Math.max(...lines.map(getTextWidth))).toBeLessThanOrEqual(columns);
+        // A long problem can cover the last three lines of the panels.
         if (lines[3]?.startsWith('╭'))
-          expect(new Set(lines.slice(3, -1).map(getTextWidth))).toEqual(new Set([columns]));
+          expect(new Set(lines.slice(3, -4).map(getTextWidth))).toEqual(new Set([columns]));
       }),
     );
   });
@@ -233,6 +234,6 @@ describe('the traffic graph', () => {
         cluster = updateCluster(cluster, { type: 'state', director: 'lb1', state }, second * 1_000);
       cluster = recordTraffic(cluster, second * 1_000, 1_000);
     }
-    expect(renderText(createModel(cluster), 80)).toMatch(/now 10 ─╮\n.* 10 +⣿⣿⣿ {2}⣿⣿ │\n[\s\S]* 0 +⣀⣀⣿⣿⣿\?\?⣿⣿ │/);
+    expect(renderText(createModel(cluster), 80)).toMatch(/now 10, 9s ─╮\n.* 10 +⣿⣿⣿ {2}⣿⣿ │\n[\s\S]* 0 +⣀⣀⣿⣿⣿\?\?⣿⣿ │/);
   });
 });

@@ -18,7 +18,7 @@ it('gives the space of dropped columns to the error column', () => {
   const failing = createClusterWith(({ checks }) => ({
     checks: checks.map((check) => ({ ...check, lastError: 'x'.repeat(99) })),
   }));
-  expect(/^.*x…$/m.exec(renderText(pressKeys(failing, '3'), 95))?.[0]).toHaveLength(95);
+  expect(/^.*x…x+$/m.exec(renderText(pressKeys(failing, '3'), 95))?.[0]).toHaveLength(95);
 });
 
 it('keeps the VRRP roles, the pause indicator and the quit key when addresses are long', () => {

@@ -20,7 +20,7 @@ describe('the screen', () => {
     const store = createStore(cluster);
     press(store, 'o');
     expect(renderText(store.model(), 96, 15)).toBe(`shop  lb1 ● live  lb2 ● live  09:39:26 UTC  every 1s
-[1 services]  2 rates  3 realservers  4 vrrp  5 connections  6 events  7 runs  8 overrides
+[1 services]  2 rates  3 reals  4 vrrp  5 conns  6 events  7 runs  8 overrides  c cpu
  ● HEALTHY   1 VIP held, 2 services, 3 realservers up
 public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
   Prot LocalAddress:Port Scheduler Flags   (counters: serving director)
@@ -33,7 +33,7 @@ public  10.77.1.100  lb1 ● MASTER 110  lb2 ○ BACKUP 100
     -> 10.77.2.1:80        Route         1           0          0  web1        ● up
     -> 10.77.2.2:80        Route         1           1         10  web2        ● up
     -> 10.77.2.3:80        Route         1           2         20  web3        ● up
-1/8  ? help  / filter  < > sort  Tab director  Enter open  d details  D drain  o panels  q quit`);
+1/8  ? help  [ last incident  l log  x doctor  d details  D drain  M maintain  / filter  q quit`);
   });
 
   it('shows rates per second', () => {
@@ -170,10 +170,10 @@ describe('long text', () => {
     const checks = state.checks.map((check) => ({ ...check, lastError: reason }));
     store.applyUpdate({ type: 'state', director: 'lb1', state: { ...state, checks } });
     press(store, '3', 'd');
-    expect(renderText(store.model(), 80).replaceAll(/\n +/g, ' ')).toContain(`Last error  ${reason}`);
+    expect(renderText(store.model(), 80).replaceAll(/\n +/g, ' ')).toContain(`Last error     ${reason}`);
     press(store, 'd');
     store.dispatch({ type: 'show-note', note: reason });
-    expect(renderText(store.model(), 80).split('\n').slice(-3).join(' ')).toBe(reason);
+    expect(renderText(store.model(), 80).split('\n').slice(-3).join(' ').replaceAll(/ +/g, ' ')).toBe(reason);
     store.end();
   });
 });
@@ -209,9 +209,7 @@ describe('operations', () => {
     const store = createStore(cluster);
     press(store, 'j', ' ', ' ', 'D');
     expect(store.model().ui.dialog).toMatchObject({ title: 'Drain web1, web2?', chosen: 0 });
-    expect(store.model().ui.dialog?.lines).toContain(
-      'web2: lb1 2 active, 20 inactive connections; lb2 2 active, 20 inactive connections',
-    );
+    expect(store.model().ui.dialog?.lines).toContain('web2: 2 active, 20 inactive connections');
     expect(press(store, 'enter')).toEqual([]);
     expect(store.model().ui.dialog).toBeNull();
     const operation = { kind: 'drain', realservers: ['web1', 'web2'], service: 'http' };

@@ -71,7 +71,7 @@ it('blocks each marked client once, and does not remove overrides of several kin
 
 it('shows all connections of the client and every choice, even on the smallest screen', () => {
   expect(renderText(press('5', 'B').store.model(), 60, 15)).toMatch(
-    /Block 198\.51\.100\.1\?[\s\S]*77 connections on lb1[\s\S]*▶ Cancel[\s\S]*Until unblock/,
+    /Block 198\.51\.100\.1\?[\s\S]*77 connections[\s\S]*▶ Cancel[\s\S]*Until unblock/,
   );
 });
 

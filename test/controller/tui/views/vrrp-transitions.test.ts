@@ -22,7 +22,7 @@ function withInstances(length: number) {
     );
     return { vrrp: { ...vrrp, instances } };
   });
-  return { ...cluster, events };
+  return { ...cluster, events: events.map((event) => ({ ...event, directors: [event.director] })) };
 }
 
 it('shows the latest transitions of the selected instance below the table, newest first', () => {
