@@ -14,8 +14,10 @@ export const MAX_SNAPSHOT_BYTES = 4 * 1024 * 1024;
 const MIN_SNAPSHOT_INTERVAL_MS = 10_000;
 /** Keeps the snapshots of a large table, which compresses well, at about a thousandth of a core. */
 const PAUSE_MS_PER_CHARACTER = 0.2;
-/** A small window and a fast level keep the memory and the pause short. */
-const COMPRESSION = { level: 1, windowBits: 13, memLevel: 6 } as const;
+/** A low level keeps the pause short. */
+const COMPRESSION = { level: 4, memLevel: 6 } as const;
+/** Half of zlib's window, so that the same place in the dictionary is within reach. */
+const MAX_DICTIONARY_LENGTH = 16_000;
 
 interface Snapshot {
   readonly at: number;
@@ -36,6 +38,7 @@ const savedSchema = z.object({
       silentPeers: z.int(),
     }),
   ),
+  dictionary: z.string(),
   snapshots: z.array(z.object({ at: number, base64: z.string() })),
 });
 
@@ -43,6 +46,8 @@ export class HistoryStore {
   readonly #file: StateFile<z.infer<typeof savedSchema>>;
   #samples: HistorySample[] = [];
   #snapshots: Snapshot[] = [];
+  /** The start of the first snapshot. The later ones differ little from it. */
+  #dictionary = Buffer.alloc(0);
   /** The interval at which an hour of snapshots fits into the memory, and takes little CPU time. */
   snapshotIntervalMs = MIN_SNAPSHOT_INTERVAL_MS;
 
@@ -60,22 +65,25 @@ export class HistoryStore {
   }
 
   addSnapshot(at: number, json: string): void {
+    const kept = selectHourBefore(this.#snapshots, at);
+    if (kept.length === 0) this.#dictionary = Buffer.from(json.slice(0, MAX_DICTIONARY_LENGTH));
     // zlib returns a view of a much larger buffer.
-    const bytes = new Uint8Array(deflateRawSync(json, COMPRESSION));
+    const bytes = new Uint8Array(deflateRawSync(json, { ...COMPRESSION, dictionary: this.#dictionary }));
     const neededMs = Math.max((HISTORY_MS * bytes.length) / MAX_SNAPSHOT_BYTES, json.length * PAUSE_MS_PER_CHARACTER);
     this.snapshotIntervalMs = Math.ceil(neededMs / MIN_SNAPSHOT_INTERVAL_MS) * MIN_SNAPSHOT_INTERVAL_MS;
-    this.#snapshots = thinOut([...selectHourBefore(this.#snapshots, at), { at, bytes }]);
+    this.#snapshots = thinOut([...kept, { at, bytes }]);
   }
 
   /** Returns the JSON of the first snapshot from this time on, or else of the one before. Both must be close to it. */
   findSnapshot(at: number): string | undefined {
     const near = this.#snapshots.filter((own) => Math.abs(own.at - at) <= 2 * this.snapshotIntervalMs);
     const found = near.find((own) => own.at >= at) ?? near.at(-1);
-    return found && inflateRawSync(found.bytes).toString();
+    return found && inflateRawSync(found.bytes, { dictionary: this.#dictionary }).toString();
   }
 
   load(): void {
-    const { samples = [], snapshots = [] } = this.#file.read() ?? {};
+    const { samples = [], snapshots = [], dictionary = '' } = this.#file.read() ?? {};
+    this.#dictionary = Buffer.from(dictionary);
     this.#samples = samples;
     this.#snapshots = thinOut(
       snapshots.map(({ at, base64 }) => ({ at, bytes: new Uint8Array(Buffer.from(base64, 'base64')) })),
@@ -85,7 +93,8 @@ export class HistoryStore {
   /** @throws the I/O error */
   save(): void {
     const snapshots = this.#snapshots.map(({ at, bytes }) => ({ at, base64: Buffer.from(bytes).toString('base64') }));
-    if (this.#samples.length > 0) this.#file.writeOrThrow({ samples: this.#samples, snapshots });
+    if (this.#samples.length > 0)
+      this.#file.writeOrThrow({ samples: this.#samples, dictionary: String(this.#dictionary), snapshots });
   }
 }
 
