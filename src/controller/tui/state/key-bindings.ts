@@ -10,7 +10,7 @@ import type { Key, KeyResult } from './key-result.ts';
 import { handleRowKey, submitPrompt } from './row-keys.ts';
 import { getListing, getSelectedIndex, getSelectedRowDetails, type Model } from './screen-model.ts';
 import { TIME_KEYS } from './time-keys.ts';
-import { getListSettings, type Prompt, type ViewLocation } from './ui-state.ts';
+import { type Action, getListSettings, type Prompt, type ViewLocation } from './ui-state.ts';
 
 /**
  * Returns the actions that a key press causes.
@@ -26,6 +26,18 @@ export function handleKey(model: Model, key: Key, pageRows: number, maxScroll = 
   if (ui.pane !== 'list') return handlePaneKey(model, key, pageRows, maxScroll);
   const own = LIST_KEYS[key] ?? TIME_KEYS[key];
   return moveSelection(model, key, pageRows) ?? own?.(model) ?? handleRowKey(model, key) ?? switchView(key);
+}
+
+/**
+ * Returns the actions that replace these keys if they continue a pasted command on another line. They would otherwise
+ * answer the dialog, and start maintenance with only the first line.
+ */
+export function refusePastedLines({ ui }: Model, keys: readonly Key[]): Action[] {
+  if (ui.prompt?.kind !== 'maintain' || keys[0] !== 'enter' || !keys.some(isCharacterKey)) return [];
+  return [
+    { type: 'prompt', prompt: null },
+    { type: 'show-note', note: 'maintain takes one line; join the commands with &&' },
+  ];
 }
 
 function handleDialogKey({ ui: { dialog } }: Model, key: Key): KeyResult[] {
@@ -60,6 +72,7 @@ function handlePromptKey(model: Model, prompt: Prompt, key: Key): KeyResult[] {
       ...(prompt.kind === 'filter' ? [{ type: 'set-list-settings', settings: { filter: '' } } as const] : []),
     ];
   if (key === 'backspace') return prompt.text === '' ? [closed] : typed([...prompt.text].slice(0, -1).join(''));
+  if (key === 'tab') return typed(`${prompt.text} `);
   if (key === 'ctrl-u') return typed('');
   if (key !== 'enter') return isCharacterKey(key) ? typed(prompt.text + key) : [];
   if (prompt.kind === 'filter') return [closed];

@@ -13,7 +13,7 @@ import {
   toDirectorViews,
   updateCluster,
 } from '../data/live-cluster-state.ts';
-import { handleKey } from './key-bindings.ts';
+import { handleKey, refusePastedLines } from './key-bindings.ts';
 import { type Effect, isEffect, type Key } from './key-result.ts';
 import type { Model } from './screen-model.ts';
 import { type Action, reduce } from './ui-state.ts';
@@ -67,7 +67,10 @@ export class Store {
    */
   press(keys: readonly Key[], pageRows: number, maxScroll?: number): Effect[] {
     const effects: Effect[] = [];
-    for (const key of keys) {
+    for (const [index, key] of keys.entries()) {
+      const refusal = refusePastedLines(this.#model, keys.slice(index));
+      for (const action of refusal) this.#model = { ...this.#model, ui: reduce(this.#model.ui, action) };
+      if (refusal.length > 0) break;
       for (const step of handleKey(this.#model, key, pageRows, maxScroll)) {
         if (isEffect(step)) effects.push(step);
         else this.#model = { ...this.#model, ui: reduce(this.#model.ui, step) };

@@ -134,9 +134,10 @@ describe('the layout', () => {
         expect(lines).toHaveLength(rows);
         expect(lines.join('')).not.toMatch(/[\p{Cc}\u202e]/u);
         expect(Math.max(...lines.map(getTextWidth))).toBeLessThanOrEqual(columns);
-        // A long problem can cover the last three lines of the panels.
+        // A long problem covers the lowest lines of the panels.
+        const end = lines.findIndex((line, row) => row >= rows - 4 && /^[▲✗?] /.test(line));
         if (lines[3]?.startsWith('╭'))
-          expect(new Set(lines.slice(3, -4).map(getTextWidth))).toEqual(new Set([columns]));
+          expect(new Set(lines.slice(3, end).map(getTextWidth))).toEqual(new Set([columns]));
       }),
     );
   });

@@ -96,3 +96,12 @@ it.each([
   [['M'], 'select a realserver or a director, or mark several with space'],
   [[...'jM ', 'enter'], 'maintain needs a command, such as systemctl restart nginx'],
 ])('starts no maintenance after the keys %j', (keys, note) => expect(press(keys).note).toBe(note));
+
+it('refuses a pasted command of several lines, whose rest would answer the dialog', () => {
+  const { commands, note, labels } = press([...'jMcd /app', 'enter', ...'reload', 'enter']);
+  expect([commands, labels, note]).toEqual([[], undefined, 'maintain takes one line; join the commands with &&']);
+});
+
+it('keeps the words of a command apart that a tab separates', () => {
+  expect(press([...'jMecho', 'tab', 'a', 'enter', 'right', 'enter']).commands[0].at(-1)).toBe('--run=echo a');
+});
