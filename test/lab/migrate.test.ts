@@ -204,7 +204,10 @@ describe('a keepalived pair', () => {
     try {
       const { stdout } = await runOnTopology('migrate', 'lb2', '--check', '--json');
       expect(JSON.parse(stdout)).toMatchObject({
-        problems: [expect.stringContaining('--accept-loss advertisements')],
+        problems: [
+          expect.stringContaining('mounted with noexec'),
+          expect.stringContaining('--accept-loss advertisements'),
+        ],
         losses: [{ name: 'advertisements', message: expect.stringContaining('Permission denied') }],
       });
       expect(await sh(lab(), 'lb2', 'ls -A /opt')).toBe('');
