@@ -18,6 +18,7 @@ const ADDRESS = 'model/address.ts';
 const CONFIG = 'model/config';
 const FIREWALL = 'model/firewall';
 const STATUS = 'model/status';
+const DESIRED_TABLE = 'model/table';
 
 /** Small definitions that every layer of a program may use. */
 const SHARED_FILES = [
@@ -51,7 +52,7 @@ const WIRE = 'agent/wire';
 const KERNEL = 'agent/kernel';
 const HEALTH = 'agent/checks/health';
 const TABLE = 'agent/table';
-const OVERRIDE_RULES = ['agent/overrides/weight-override.ts', 'agent/overrides/weight-override-set.ts'];
+const OVERRIDE_RULES = 'agent/overrides/weight-override-set.ts';
 const DECISIONS = 'agent/decisions';
 const PEER_STATE = 'agent/peer-sync/peer-state.ts';
 const AGENT_CORE = [
@@ -62,7 +63,8 @@ const AGENT_CORE = [
   HEALTH,
   'agent/checks/probes',
   TABLE,
-  ...OVERRIDE_RULES,
+  OVERRIDE_RULES,
+  DESIRED_TABLE,
   'agent/vrrp/protocol',
 ];
 const WHOLE_AGENT = [CONFIG, STATUS, ...AGENT_CORE, 'agent', 'agent/vrrp/process'];
@@ -79,6 +81,7 @@ const CLUSTER = ['release', 'reach', 'judge', 'steps', 'jobs'].map((name) => `co
 const PLAYBOOK = 'controller/playbook';
 const OUTPUT = 'controller/output';
 const BELOW_CLUSTER = [
+  DESIRED_TABLE,
   FIREWALL,
   SYSTEM,
   CACHE_FOLDER,
@@ -143,19 +146,30 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   'model/sysctl-drift.ts': { imports: [] },
   [CONFIG]: { imports: [], packages: ['yaml', 'zod/mini'] },
   [FIREWALL]: { imports: [CONFIG] },
+  [DESIRED_TABLE]: { imports: [CONFIG] },
   [STATUS]: { imports: [], packages: ['zod'] },
 
   agent: { imports: [CONFIG, FIREWALL, STATUS, ...AGENT_CORE], io: true, packages: ['nodemailer', 'zod/mini'] },
-  [WIRE]: { imports: [], packages: ['netlink', 'dns-packet'] },
-  [KERNEL]: { imports: [WIRE], io: true },
+  [WIRE]: { imports: [DESIRED_TABLE], packages: ['netlink', 'dns-packet'] },
+  [KERNEL]: { imports: [WIRE, DESIRED_TABLE], io: true },
   [DECISIONS]: {
-    imports: [CONFIG, STATUS, WIRE, HEALTH, PEER_STATE, `${TABLE}(types)`, 'agent/vrrp/protocol', 'agent(types)'],
+    imports: [
+      CONFIG,
+      STATUS,
+      DESIRED_TABLE,
+      WIRE,
+      HEALTH,
+      PEER_STATE,
+      `${TABLE}(types)`,
+      'agent/vrrp/protocol',
+      'agent(types)',
+    ],
   },
   [PEER_STATE]: { imports: [CONFIG, STATUS, WIRE] },
   [HEALTH]: { imports: [CONFIG] },
   'agent/checks/probes': { imports: [CONFIG, WIRE, HEALTH, `${KERNEL}(types)`], io: true },
-  [TABLE]: { imports: [CONFIG, WIRE, ...OVERRIDE_RULES, `${KERNEL}(types)`] },
-  ...Object.fromEntries(OVERRIDE_RULES.map((file) => [file, { imports: [CONFIG, ...OVERRIDE_RULES] }])),
+  [TABLE]: { imports: [CONFIG, WIRE, DESIRED_TABLE, `${KERNEL}(types)`] },
+  [OVERRIDE_RULES]: { imports: [CONFIG, DESIRED_TABLE] },
   'agent/vrrp/protocol': { imports: [CONFIG, WIRE, `${STATUS}(types)`] },
   'agent/vrrp/process': {
     imports: [CONFIG, STATUS, WIRE, KERNEL, 'agent/vrrp/protocol', 'agent/runtime/', 'agent/vrrp/files/'],
@@ -173,7 +187,10 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   [SHELL]: { imports: [] },
   [SSH]: { imports: [SHELL, TEXT_FILE], io: true, packages: ['ssh2'] },
   [AGENT_CLIENT]: { imports: [STATUS, SYSTEM, `${SSH}(types)`, 'controller/reach'], io: true },
-  'controller/convert': { imports: [CONFIG, `${FIREWALL}(types)`, `${FACTS}(types)`], packages: ['yaml'] },
+  'controller/convert': {
+    imports: [CONFIG, DESIRED_TABLE, `${FIREWALL}(types)`, `${FACTS}(types)`],
+    packages: ['yaml'],
+  },
   [INVENTORY]: { imports: [CONFIG], packages: ['yaml', 'zod'] },
   ...Object.fromEntries(
     CLUSTER.map((name) => [

@@ -107,6 +107,7 @@ export const FINDINGS = {
   'state.role_lost': [FAULT, 'checks', 'After a change, a realserver no longer has its role.'],
   'state.service_disabled': [WARNING, 'checks', 'All realservers of a service have weight 0.'],
   'state.drained': [REMARK, 'checks', 'A realserver is drained.'],
+  'state.shares_shifted': [{ ...REMARK, verify: 'warn' }, 'checks', 'The shares differ from those in the topology.'],
   'state.stale_drain': [NOTICE, 'host', 'A drain without an end is old.'],
   'state.removal_pending': [NOTICE, 'host', 'Removed realservers still have connections.'],
   'state.clients_blocked': [REMARK, 'ipvs', 'Some clients are blocked.'],

@@ -13,6 +13,10 @@ export const INPUT_LIMITS = {
   /** Lines in one YAML file. The YAML library keeps an object for each, even for an empty line. */
   lines: 500_000,
   includedFiles: 2000,
+  /** Patterns that the braces of one glob stand for. Node expands them all before it reads a folder. */
+  globAlternatives: 2000,
+  /** Problems that a reader reports. A file with more is of another kind, or has one fault that causes the others. */
+  problems: 100,
   directors: 255,
   realservers: 20_000,
   vrrpInstances: 2000,

@@ -1,7 +1,7 @@
 /** What the agents in virtual time (virtual-agent.ts) and in real time (agent-fixture.ts) share. */
 
-import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { agentState } from '../../src/model/status/agent-state.ts';
+import { destinationKey, serviceKey } from '../../src/model/table/ipvs.ts';
 import type { FakeVrrp } from './fake-vrrp.ts';
 import { FakeAnnouncementNetwork } from './kernel/fakes/fake-announcement-network.ts';
 import { FakeClosedConnections } from './kernel/fakes/fake-closed-connections.ts';

@@ -1,5 +1,5 @@
 /** An IPVS table with sessions. They survive the deletion of their destination, until the kernel flushes them. */
-import { destinationKey, serviceKey } from '../../src/agent/wire/ipvs.ts';
+import { destinationKey, serviceKey } from '../../src/model/table/ipvs.ts';
 import { FakeIpvs } from '../agent/kernel/fakes/fake-ipvs.ts';
 
 export const EXPIRE_NODEST_CONN = 'net.ipv4.vs.expire_nodest_conn';

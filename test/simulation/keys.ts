@@ -10,7 +10,7 @@ import { MACHINES, ROLE_PORT } from './site.ts';
 /** A pattern also covers the keys below the one that it matches. */
 export const UNMODELLED = [
   [
-    /^(cluster|include|inventory|firewall|dns|metrics)$|(^|\.)(ssh|sysctl)$|^realservers\.\*\.(gateway|masquerade|managed)$/,
+    /^(cluster|extends|include|inventory|firewall|dns|metrics)$|(^|\.)(ssh|sysctl)$|^realservers\.\*\.(gateway|masquerade|managed)$/,
     'The supervisor and the VRRP process do not read it.',
   ],
   [
@@ -22,6 +22,8 @@ export const UNMODELLED = [
     /^vrrp\.\*\.(hmac|authentication)$|\.(env|password)$/,
     'Its secret is resolved by the controller, which is not simulated.',
   ],
+  [/^groups\.\*\.\w+$/, 'The hosts of an inventory are ordinary realservers once the topology is read.'],
+  [/\.shares$/, 'The promises assume one factor for all weights of a service. shares.test.ts has stories of its own.'],
   [/^sync\.transport$/, 'The network has no tunnels.'],
   [/(^|\.)retry_refused$|^masquerade$|^sync\.conntrackd$/, 'The network has no packets of clients.'],
   [/sorry\.checks\.draining_status$/, 'It is never valid.'],

@@ -1,7 +1,7 @@
 /** A machine that can be a realserver, with its application and the sessions of its clients. */
 
-import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { toKernelAddress } from '../../src/model/ipvs-connection.ts';
+import { serviceKey } from '../../src/model/table/ipvs.ts';
 import { Host } from './host.ts';
 import { SESSION_MS } from './kernel.ts';
 import { SelfDrain } from './self-drain.ts';

@@ -1,10 +1,10 @@
 /** Reads a director's configuration in terms of the site: which machines should get which clients. */
 import { buildProbePlan } from '../../src/agent/checks/health/probes-from-config.ts';
-import { serviceKey } from '../../src/agent/wire/ipvs.ts';
 import { getWeightScale } from '../../src/model/config/scheduler-traits.ts';
 import { groupByWriter } from '../../src/model/config/shared-writers.ts';
 import { getDestinationLabel } from '../../src/model/destination-label.ts';
 import { memoize } from '../../src/model/memoize.ts';
+import { serviceKey } from '../../src/model/table/ipvs.ts';
 import { GATEWAY, hasTypo, REPORTED_WEIGHT, toMachine } from './site.ts';
 
 /** Lists the instances and announcements that have clients, each with its first VIP. */

@@ -1,14 +1,21 @@
 /** The routes of the agent's API, by path and method. */
 
 import * as z from 'zod/mini';
-import { decimal, integer, nameSchema, nonEmptyList, timeSchema } from '../../model/config/field-schemas.ts';
+import {
+  decimal,
+  dictionary,
+  integer,
+  nameSchema,
+  nonEmptyList,
+  timeSchema,
+} from '../../model/config/field-schemas.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { compactState } from '../../model/status/compact-state.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
+import type { Override } from '../../model/table/weight-override.ts';
 import type { ActiveConfig, InstallMode } from '../config/active-config.ts';
 import { parseConfigRequest } from '../config/config-changes.ts';
 import { listLocalInstances } from '../decisions/local-instances.ts';
-import type { Override } from '../overrides/weight-override.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import { validate } from '../runtime/json-validator.ts';
 import type { Components } from '../supervisor/components.ts';
@@ -51,6 +58,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/drain': { POST: drain },
   '/v1/undrain': { POST: undrain },
   '/v1/weight': { POST: setWeight },
+  '/v1/shares': { POST: shiftShares },
   '/v1/blocks': { GET: ({ blocks }) => ({ json: { blocks: blocks.state } }) },
   '/v1/block': { POST: ({ blocks }, { body }) => addBlocks(blocks, body) },
   '/v1/unblock': { POST: ({ blocks }, { body }) => removeBlocks(blocks, body) },
@@ -213,6 +221,20 @@ async function setWeight({ overrides, clock }: ApiContext, { body }: ApiRequest)
   );
   await overrides.add(added);
   return { json: { overrides: overrides.all } };
+}
+
+const sharesSchema = z.object({
+  service: nameSchema,
+  shares: z.nullable(dictionary(integer(0, 100))),
+  owner: z.string(),
+  reason: z.optional(z.nullable(z.string())),
+  until: z.optional(z.nullable(timeSchema)),
+});
+
+async function shiftShares({ overrides, clock }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  const { service, shares, owner, reason = null, until = null } = validate(sharesSchema, body, 'shares');
+  await overrides.shift(service, shares, { owner, reason, until, since: clock.wall() });
+  return { json: { shares: overrides.shares } };
 }
 
 async function undrain({ overrides }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {

@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../model/config/config.ts';
 import { findPreviousService } from '../../model/config/find-service.ts';
-import type { ServiceConfig } from '../../model/config/virtual-service.ts';
+import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
 import { findSuccessors } from './health/carry-over.ts';
 import { type CheckState, combineStates } from './health/check-state.ts';
@@ -23,7 +23,7 @@ export interface ConfirmedChecksOptions extends Pick<ProberOptions, 'clock' | 'c
   /** The prober of the configuration on trial. A probe that both configurations have runs only there. */
   readonly active: Prober;
   readonly policies: ServicePolicies;
-  readonly findWeight: (realserver: string, service: string) => number | undefined;
+  readonly findWeight: (destination: DestinationConfig, service: ServiceConfig) => number | undefined;
   readonly onResult: () => void;
 }
 
@@ -115,7 +115,7 @@ export class ConfirmedChecks {
       if (!states.every(isPassing)) return [];
       const { sinceMs, weight } = combineStates(states);
       const name = names.get(successors.get(label)?.label ?? '') ?? own.name;
-      return { sinceMs, weight: findWeight(name, service.name) ?? weight ?? own.weight };
+      return { sinceMs, weight: findWeight({ ...own, name }, service) ?? weight ?? own.weight };
     });
     let alive = 0;
     for (const { sinceMs, weight } of passing.toSorted((a, b) => a.sinceMs - b.sinceMs)) {

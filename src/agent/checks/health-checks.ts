@@ -5,9 +5,10 @@ import { indexServices } from '../../model/config/find-service.ts';
 import { getNewName, NO_RENAMES, type Renames } from '../../model/config/renames.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { formatDestinationLabel, getDestinationLabel } from '../../model/destination-label.ts';
-import { findOverride } from '../overrides/weight-override.ts';
-import type { TableInputs } from '../table/table-inputs.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
+import { findSetWeight } from '../../model/table/destination-weight.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
+import type { TableInputs } from '../../model/table/table-inputs.ts';
+import { findOverride } from '../../model/table/weight-override.ts';
 import { CheckEvents } from './check-events.ts';
 import { ConfirmedChecks } from './confirmed-checks.ts';
 import { FallbackStore } from './fallback-store.ts';
@@ -124,7 +125,7 @@ export class HealthChecks {
       ...options,
       active: this.prober,
       policies: this.policies,
-      findWeight: (realserver, service) => findOverride(overrides(), realserver, service, clock.wall())?.weight,
+      findWeight: (own, service) => findSetWeight(service, own, { overrides: overrides(), wallMs: clock.wall() }),
       onResult: () => onResult('a check of the confirmed configuration has a new result'),
     });
   }

@@ -5,7 +5,7 @@
 import { getWeightScale } from '../../model/config/scheduler-traits.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getDestinationLabel } from '../../model/destination-label.ts';
-import { estimateServedMs } from '../table/slow-start.ts';
+import { estimateServedMs } from '../../model/table/slow-start.ts';
 import type { Quorum } from './health/quorum.ts';
 import type { ServiceHealth } from './health/service-health.ts';
 import type { ServiceMember } from './health/service-member.ts';

@@ -1,14 +1,14 @@
 /** Finds the weights that the configured destinations have in the kernel's IPVS table. Does no I/O. */
 import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { listKernelServices, toDestinationId, toIpvsTunnel } from '../table/desired-table.ts';
-import { buildSorryDestinations } from '../table/sorry-server.ts';
+import { listKernelServices, toDestinationId, toIpvsTunnel } from '../../model/table/desired-table.ts';
 import {
   type DestinationId,
   destinationKey,
   type IpvsDestination,
   type ServiceEntry,
   serviceKey,
-} from '../wire/ipvs.ts';
+} from '../../model/table/ipvs.ts';
+import { buildSorryDestinations } from '../../model/table/sorry-server.ts';
 
 /** Why a service's table has the weights that it has (fallback-store.ts). */
 export interface Fallback {

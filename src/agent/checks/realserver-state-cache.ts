@@ -11,9 +11,10 @@ import {
   getDistinguishingPort,
   SORRY_SERVER_NAME,
 } from '../../model/destination-label.ts';
+import { getShares, isIdle, type Shares } from '../../model/table/shares.ts';
+import { listRealserversOfSorryHost } from '../../model/table/sorry-server.ts';
+import { findOverride, type Override } from '../../model/table/weight-override.ts';
 import type { Clock } from '../kernel/clock.ts';
-import { findOverride, type Override } from '../overrides/weight-override.ts';
-import { listRealserversOfSorryHost } from '../table/sorry-server.ts';
 import type { CheckState, HealthStatus } from './health/check-state.ts';
 import { type CheckedDestination, type ProbePlan, splitRoleProbes } from './health/probes-from-config.ts';
 import type { ServiceMember } from './health/service-member.ts';
@@ -97,6 +98,10 @@ export class RealserverStateCache {
     return findOverride(overrides, realserver, service.name, this.#wallMs);
   }
 
+  #findSetWeight(service: ServiceConfig, destination: DestinationConfig, shares: Shares): number | undefined {
+    return isIdle(destination, shares) ? 0 : this.#findOverride(service, destination.name)?.weight;
+  }
+
   /** Returns the current states of the service's realservers. Call {@link refreshOverrides} first. */
   getSnapshot(service: ServiceConfig): MemberSnapshot {
     const { prober } = this.#options;
@@ -104,7 +109,8 @@ export class RealserverStateCache {
     const cached = this.#cache.get(service);
     if (cached?.keys.every((key, index) => isSameSummary(cached.summaries[index], prober.getState(key), service)))
       return cached.snapshot;
-    const members = service.realservers.map((realserver) => this.#buildMember(service, realserver));
+    const shares = getShares(service, this.#overrideIndex.list, this.#wallMs);
+    const members = service.realservers.map((realserver) => this.#buildMember(service, realserver, shares));
     const snapshot = { members, sorry: this.getSorryHealth(service) };
     const names = [...members.map(({ name }) => name), SORRY_SERVER_NAME];
     const keys = [...new Set(names.flatMap((name) => this.getProbeKeys(service.name, name)))];
@@ -112,8 +118,8 @@ export class RealserverStateCache {
     return snapshot;
   }
 
-  #buildMember(service: ServiceConfig, destination: DestinationConfig): ServiceMember {
-    const { name, weight } = destination;
+  #buildMember(service: ServiceConfig, destination: DestinationConfig, shares: Shares): ServiceMember {
+    const { weight } = destination;
     const label = getDestinationLabel(service, destination);
     const { prober } = this.#options;
     const all = this.getProbeKeys(service.name, label);
@@ -127,7 +133,6 @@ export class RealserverStateCache {
       .find((state) => state?.verdict === 'down' && state.lastError !== null);
     const isAway = verdict === 'down' && this.#options.drainsItself?.(service.name, label) === true;
     const isDeliberate = isAway || down.some((key) => prober.plan.probes.get(key)?.check.kind === 'file');
-    const override = this.#findOverride(service, name);
     const isPresumed = verdict === 'down' && error === null;
     const doubt = combineDoubts(all.map((key) => prober.getState(key)?.doubt));
     return {
@@ -150,7 +155,7 @@ export class RealserverStateCache {
       isPresumedUp: verdict === 'up' && all.some((key) => isPresumedUp(prober.getState(key))),
       isRecovering: down.length > 0 && down.every((key) => isRecovering(prober.getState(key))),
       isDeliberate,
-      weight: override?.weight ?? checkWeight ?? weight,
+      weight: this.#findSetWeight(service, destination, shares) ?? checkWeight ?? weight,
       error,
     };
   }

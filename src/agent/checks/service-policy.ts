@@ -1,6 +1,6 @@
 /** Answers the questions that the weights of the IPVS table ask about the health of a service. Does no I/O. */
 
-import type { ServicePolicy } from '../table/table-inputs.ts';
+import type { ServicePolicy } from '../../model/table/table-inputs.ts';
 import { getSessionHolder } from './health/one-writer.ts';
 import { isKeptByFailOpen, type ServiceHealth, type ServiceRules } from './health/service-health.ts';
 import type { ServiceMember } from './health/service-member.ts';

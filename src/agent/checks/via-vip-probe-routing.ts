@@ -20,11 +20,11 @@ import {
   selectProbeSource,
 } from '../../model/config/via-vip-probes.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import { assignLeases, type Leases } from '../table/stable-number-allocation.ts';
 import { buildInPathService, getInPathServiceId, getProbeMark, isPathIntact } from '../table/via-vip-probe-services.ts';
 import type { SkippedProbe } from './health/check-state.ts';

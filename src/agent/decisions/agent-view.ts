@@ -3,11 +3,11 @@
  * services. Times are monotonic, except `wallMs`.
  */
 
+import type { TableStatus } from '../../model/table/table-inputs.ts';
 import type { ChecksView } from '../checks/health/service-rating.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { PeersView } from '../peer-sync/peer-masters.ts';
 import { isInContact, type Peer } from '../peer-sync/peer-state.ts';
-import type { TableStatus } from '../table/table-inputs.ts';
 import type { InstanceReport } from '../vrrp/protocol/supervisor-messages.ts';
 
 export interface AgentView {

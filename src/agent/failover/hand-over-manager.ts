@@ -8,13 +8,13 @@ import type { Config } from '../../model/config/config.ts';
 import { isSyncActive, isSyncedByTime, SYNC_FLUSH_MS } from '../../model/config/connection-sync.ts';
 import type { Renames } from '../../model/config/renamed-instances.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import { withConnectionExpiry } from '../ipvs/expire-connections.ts';
 import type { ClosedConnections } from '../kernel/expire-closed-connections.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
 import { countInstanceConnections, listInstanceVips } from '../table/count-vip-connections.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import {
   buildRelayServices,
   countRelayedConnections,

@@ -1,11 +1,11 @@
 /** Collects the signs that a director has contact with its peers and its clients (isolation-tracker.ts). */
 import type { Address } from '../../model/address.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 import { type AgentView, listHeardPeers } from '../decisions/agent-view.ts';
 import { type LocalGroup, type LocalInstance, listLocalInstances } from '../decisions/local-instances.ts';
 import type { ClientTraffic, PacketSample } from '../kernel/client-traffic.ts';
 import type { HasNeighbours, ResolveMacs } from '../kernel/neighbours.ts';
 import { listPeerMasters } from '../peer-sync/peer-state.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LinkSigns {
   readonly hasNeighbours: HasNeighbours;

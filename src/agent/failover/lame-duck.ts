@@ -8,13 +8,13 @@ import { isSyncActive } from '../../model/config/connection-sync.ts';
 import { listNotifySections } from '../../model/config/sync-group.ts';
 import { isProbeSource } from '../../model/config/via-vip-probes.ts';
 import { type ConnectionEntry, getConnectionKey } from '../../model/ipvs-connection.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
 import { hasRelayEnded } from '../peer-sync/peer-state.ts';
 import { countInstanceConnections, countInstancePackets, listInstanceVips } from '../table/count-vip-connections.ts';
 import { IDLE_TIMEOUT_MS } from '../table/failover-connection-relay-expiry.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export interface LameDuckOptions {
   readonly clock: Clock;

@@ -10,6 +10,8 @@
  */
 import { toKernelAddress } from '../../model/ipvs-connection.ts';
 import { memoize } from '../../model/memoize.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import type { IpvsChange, ServiceEntry } from '../../model/table/ipvs.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { ClosedConnections, EntryFilter } from '../kernel/expire-closed-connections.ts';
@@ -17,7 +19,6 @@ import type { Ipvs } from '../kernel/ipvs.ts';
 import { getOwners } from '../resync/entry-owners.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import {
   countEntries,
   findTargets,
@@ -29,7 +30,6 @@ import {
   withRemoved,
 } from '../table/reset-plan.ts';
 import { findSyncEndpoint } from '../table/sync-daemons.ts';
-import type { IpvsChange, ServiceEntry } from '../wire/ipvs.ts';
 import { withConnectionExpiry, withoutConnectionExpiry } from './expire-connections.ts';
 import { EXPIRY_WAITS_MS } from './mode-change.ts';
 

@@ -6,18 +6,19 @@
 
 import { createHash } from 'node:crypto';
 import { dictionary, weightSchema } from '../../model/config/field-schemas.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import {
+  compareDestinations,
+  destinationKey,
+  type HashWeights,
+  type IpvsChange,
+  type ServiceEntry,
+  serviceKey,
+} from '../../model/table/ipvs.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { DesiredService } from '../table/desired-table.ts';
-import {
-  compareDestinations,
-  describeHashTable,
-  type HashWeights,
-  planHashRepairs,
-  planOrderRepair,
-} from '../table/hash-table-plan.ts';
-import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
+import { describeHashTable, planHashRepairs, planOrderRepair } from '../table/hash-table-plan.ts';
 
 export interface HashTableKeeperOptions extends Runtime {
   readonly ipvs: Ipvs;

@@ -1,6 +1,8 @@
 /** Keeps the IPVS table and its settings in line with the configuration, the health checks and the overrides. */
 
 import { NO_RENAMES } from '../../model/config/renames.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import type { TableStatus } from '../../model/table/table-inputs.ts';
 import { buildProbePlan, NO_PROBES, type ProbeSpec } from '../checks/health/probes-from-config.ts';
 import type { CheckChange, HealthChecks } from '../checks/health-checks.ts';
 import type { PathReservations } from '../checks/probes/via-vip-probe.ts';
@@ -9,14 +11,12 @@ import type { StoredConfig } from '../config/config-schema.ts';
 import type { Firewall } from '../kernel/firewall.ts';
 import type { HostAccess } from '../kernel/host-access.ts';
 import type { OverrideStore } from '../overrides/override-store.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import { DesiredTableCache } from '../table/desired-table-cache.ts';
 import { isReservedMark } from '../table/failover-connection-relay.ts';
 import type { FwmarkRule } from '../table/fwmark-rules.ts';
 import type { InstanceRole } from '../table/inactive-master-only-services.ts';
 import { RampPacer } from '../table/ramp-pacer.ts';
 import { withFormerWriters } from '../table/reset-plan.ts';
-import type { TableStatus } from '../table/table-inputs.ts';
 import type { LocalDelivery } from './local-delivery.ts';
 import { MasterOnlyServices } from './master-only-services.ts';
 import { RECONCILE_INTERVAL_MS, ReconcileLoop } from './reconcile-loop.ts';

@@ -9,6 +9,7 @@ import { findSyncLink, hasSyncTunnel, KERNEL_DEFAULT_TIMEOUTS } from '../../mode
 import { listUntrackedListeners } from '../../model/config/connection-tracking.ts';
 import { LOCAL_DELIVERY_MARK } from '../../model/config/local-realservers.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import type { IpvsTimeouts, SyncDaemon } from '../../model/table/ipvs.ts';
 import type { Firewall, InputRule, ListenerMatch, SyncChannel } from '../kernel/firewall.ts';
 import type { HostAccess } from '../kernel/host-access.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
@@ -16,7 +17,6 @@ import { ListedRules } from '../kernel/listed-rules.ts';
 import { type FwmarkRule, listFwmarkRules } from '../table/fwmark-rules.ts';
 import { listSourceNatRules } from '../table/source-nat-rules.ts';
 import { buildSyncDaemons, canKeepDaemon, listPeerRules } from '../table/sync-daemons.ts';
-import type { IpvsTimeouts, SyncDaemon } from '../wire/ipvs.ts';
 import type { SourceNatRule } from '../wire/source-nat-rule.ts';
 import { chooseMessageSize, isBusy, type SyncLoad } from './sync-message-size.ts';
 import { SyncTunnel } from './sync-tunnel.ts';

@@ -4,11 +4,11 @@
  */
 
 import type { Address } from '../../model/address.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import type { TemporarySysctls } from '../host/temporary-sysctls.ts';
 import type { ResolveMacs } from '../kernel/neighbours.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import type { FwmarkRule } from '../table/fwmark-rules.ts';
 import type { InstanceRole } from '../table/inactive-master-only-services.ts';
 import {

@@ -8,6 +8,7 @@ const entrySchema = z.object({
   drain: z.object({ timeoutMs: timeSchema, waitForPersistent: z.boolean() }),
   leaving: dictionary(timeSchema),
   weightScale: z.optional(z.number().check(z.gte(1))),
+  destinationScales: z.optional(dictionary(z.number().check(z.gt(0)))),
 });
 
 export const ownershipSchema = dictionary(entrySchema);

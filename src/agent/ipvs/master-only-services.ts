@@ -1,9 +1,9 @@
 /** Tracks which `only_when_master` services are on standby (inactive) because this director is not their MASTER. */
 
 import type { Config } from '../../model/config/config.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { type InstanceRole, listServiceKeys, listStandbyServices } from '../table/inactive-master-only-services.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 
 export class MasterOnlyServices {
   /** Returns the IPVS table as last read. */

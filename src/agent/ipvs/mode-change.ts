@@ -10,10 +10,7 @@
  * The kernel has no command to delete entries. It does expire those of a deleted destination while the sysctl
  * expire_nodest_conn is on, so each destination is deleted and added again.
  */
-import type { Clock } from '../kernel/clock.ts';
-import type { Ipvs } from '../kernel/ipvs.ts';
-import { pause } from '../runtime/pause.ts';
-import { TableLookup } from '../table/table-lookup.ts';
+
 import {
   type DestinationId,
   destinationKey,
@@ -22,7 +19,11 @@ import {
   type ServiceEntry,
   type ServiceId,
   serviceKey,
-} from '../wire/ipvs.ts';
+} from '../../model/table/ipvs.ts';
+import type { Clock } from '../kernel/clock.ts';
+import type { Ipvs } from '../kernel/ipvs.ts';
+import { pause } from '../runtime/pause.ts';
+import { TableLookup } from '../table/table-lookup.ts';
 
 export interface ModeChange {
   readonly op: 'set-destination';

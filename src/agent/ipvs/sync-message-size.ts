@@ -4,7 +4,7 @@
  */
 import type { Config } from '../../model/config/config.ts';
 import { MAX_REFRESH_PERIOD_MS } from '../../model/config/connection-sync.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 
 /** The default of `sync.maxlen`. */
 const SMALL_BYTES = 64;

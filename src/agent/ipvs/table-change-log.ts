@@ -2,8 +2,8 @@
 
 import { hostFinding } from '../../model/finding.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
+import { destinationKey, type IpvsChange, serviceKey } from '../../model/table/ipvs.ts';
 import type { Journal } from '../runtime/journal.ts';
-import { destinationKey, type IpvsChange, serviceKey } from '../wire/ipvs.ts';
 
 /** The maximum number of changes listed in a log line. Further changes are only counted. */
 export const MAX_LOGGED_CHANGES = 5;

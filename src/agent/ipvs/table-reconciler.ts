@@ -1,17 +1,17 @@
 /** Reconciles the kernel's IPVS table: reads it, compares it with the desired table and applies only the difference. */
 
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../../model/table/ipvs.ts';
 import type { Ipvs } from '../kernel/ipvs.ts';
 import { IpvsNotLoadedError } from '../kernel/kernel-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { StateFile } from '../runtime/state-file.ts';
-import type { DesiredService } from '../table/desired-table.ts';
 import { findRepairs } from '../table/external-changes.ts';
 import { removeWeightScales, type TableOwnership } from '../table/managed-services.ts';
 import { hasEntriesAtZeroWeight } from '../table/reused-source-ports.ts';
 import { leavesStaleUdpFlows } from '../table/stale-udp-flows.ts';
 import { planTableChanges } from '../table/table-diff.ts';
 import { getServiceId, TableLookup } from '../table/table-lookup.ts';
-import { type IpvsChange, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
 import type { ConnectionResetter } from './connection-resetter.ts';
 import type { HashTableKeeper } from './hash-table-keeper.ts';
 import { OWNERSHIP_FORMAT } from './managed-services-schema.ts';

@@ -2,7 +2,7 @@
  * Explains why the kernel rejected an IPVS change. The agent supplies the explanation because IPVS returns only an
  * errno, without a message (netlink extended acknowledgement).
  */
-import { destinationKey, type IpvsChange, serviceKey } from '../wire/ipvs.ts';
+import { destinationKey, type IpvsChange, serviceKey } from '../../model/table/ipvs.ts';
 import type { Acknowledgement } from '../wire/netlink.ts';
 import { KernelError } from './kernel-error.ts';
 import { ENOENT, ESRCH } from './linux-abi.ts';

@@ -5,7 +5,7 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { addressToBytes, getFamily } from '../../model/address.ts';
-import type { ServiceId } from '../wire/ipvs.ts';
+import type { ServiceId } from '../../model/table/ipvs.ts';
 
 const PATH = '/proc/net/ip_vs';
 /** The kernel returns one page per read. */

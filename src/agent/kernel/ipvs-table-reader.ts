@@ -16,7 +16,7 @@ import {
   type ServiceEntry,
   type ServiceId,
   serviceKey,
-} from '../wire/ipvs.ts';
+} from '../../model/table/ipvs.ts';
 import { decodeDestination, decodeService } from '../wire/ipvs-codec.ts';
 import { formatListedName, type Listing } from './ipvs-proc-listing.ts';
 import { type Dump, decodeDump } from './netlink-socket.ts';

@@ -1,5 +1,12 @@
 /** The interface to the kernel's IPVS table, which is read as a whole and changed in batches. */
-import type { DestinationEntry, IpvsChange, IpvsTimeouts, ServiceEntry, ServiceId, SyncDaemon } from '../wire/ipvs.ts';
+import type {
+  DestinationEntry,
+  IpvsChange,
+  IpvsTimeouts,
+  ServiceEntry,
+  ServiceId,
+  SyncDaemon,
+} from '../../model/table/ipvs.ts';
 import type { KernelError } from './kernel-error.ts';
 
 export interface IpvsInfo {

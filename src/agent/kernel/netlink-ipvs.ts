@@ -1,7 +1,7 @@
 /** Implements {@link Ipvs} with generic netlink. */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { type IpvsChange, type ServiceId, type SyncDaemon, serviceKey } from '../../model/table/ipvs.ts';
 import { decodeFamilyId, encodeFamilyRequest, GENL_ID_CTRL } from '../wire/genetlink.ts';
-import { type IpvsChange, type ServiceId, type SyncDaemon, serviceKey } from '../wire/ipvs.ts';
 import { encodeChange, encodeDestinationDump } from '../wire/ipvs-codec.ts';
 import { CMD, encodeCommand, IPVS_FAMILY } from '../wire/ipvs-command.ts';
 import {

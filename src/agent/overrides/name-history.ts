@@ -4,7 +4,7 @@
  * names. Does no I/O.
  */
 import { getNewName, hasSameNames, type NameTable, type Renames } from '../../model/config/renames.ts';
-import type { OverrideTarget } from './weight-override.ts';
+import type { OverrideTarget } from '../../model/table/weight-override.ts';
 import type { OverrideSet } from './weight-override-set.ts';
 
 export interface Naming extends NameTable {

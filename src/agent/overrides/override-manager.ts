@@ -7,12 +7,15 @@ import { findDrainObjections, withOverriddenWeights } from '../../model/config/d
 import type { AgentState } from '../../model/status/agent-state.ts';
 import { findActiveDrain, findServingRealservers } from '../../model/status/drain.ts';
 import type { EventCode } from '../../model/status/event-code.ts';
+import type { ShareState } from '../../model/status/shares.ts';
+import { getShiftedGroup, toShiftName } from '../../model/table/shares.ts';
+import { isSameOverrideTarget, type Override, type OverrideTarget } from '../../model/table/weight-override.ts';
 import type { StoredConfig } from '../config/config-schema.ts';
 import { consumeReplacedConfig } from '../config/replaced-config.ts';
 import { HttpError } from '../runtime/http-error.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { describeOverride, nameOverride, reportShares } from './override-report.ts';
 import type { OverrideStore } from './override-store.ts';
-import { isSameOverrideTarget, type Override, type OverrideTarget } from './weight-override.ts';
 import type { OverrideSet } from './weight-override-set.ts';
 
 export interface OverrideManagerOptions extends Runtime {
@@ -35,8 +38,14 @@ export class OverrideManager {
     this.#options = options;
   }
 
+  /** The drains and weights of realservers, without the shifts of shares. */
   get all(): readonly Override[] {
-    return this.#options.store.all;
+    return this.#options.store.all.filter((override) => getShiftedGroup(override) === undefined);
+  }
+
+  get shares(): ShareState[] {
+    const { view, store, clock } = this.#options;
+    return reportShares(view.stored?.config.services ?? [], store.all, clock.wall());
   }
 
   /** Why the last change is only in memory, or null if it is on disk. */
@@ -73,10 +82,47 @@ export class OverrideManager {
    */
   async add(overrides: readonly Override[]): Promise<void> {
     for (const { realserver, service } of overrides) this.#assertConfigured(realserver, service);
+    await this.#set(overrides, 'an operator set a drain or a weight');
+  }
+
+  /**
+   * Replaces the shares of a service in one step. null returns to those of the topology.
+   * @throws HttpError unless the shares are those of the service's groups, and add up to 100
+   */
+  async shift(
+    service: string,
+    shares: Readonly<Record<string, number>> | null,
+    origin: Pick<Override, 'owner' | 'reason' | 'since' | 'until'>,
+  ): Promise<void> {
+    const { view, store } = this.#options;
+    const groups = Object.keys(view.stored?.config.services.find(({ name }) => name === service)?.shares ?? {});
+    if (groups.length === 0)
+      throw new HttpError('unknown_service', `the active configuration has no service ${service} with shares`);
+    if (shares === null) {
+      const stored = store.all.flatMap((own) => (own.service === service && getShiftedGroup(own)) || []);
+      await this.remove([...new Set([...groups, ...stored])].map(toShiftName), [service]);
+      return;
+    }
+    const total = Object.values(shares).reduce((sum, percent) => sum + percent, 0);
+    if (total !== 100 || Object.keys(shares).sort().join() !== groups.toSorted().join())
+      throw new HttpError(
+        'unknown_realserver',
+        `service ${service} needs shares for ${groups.join(', ')} that add up to 100`,
+      );
+    const added = Object.entries(shares).map(([group, weight]) => ({
+      realserver: toShiftName(group),
+      service,
+      weight,
+      ...origin,
+    }));
+    await this.#set(added, 'an operator shifted the shares');
+  }
+
+  async #set(overrides: readonly Override[], cause: string): Promise<void> {
     this.#options.store.add(overrides);
     this.#options.onChange();
-    for (const override of overrides) this.#log('override.set', override.realserver, describeOverride(override));
-    await this.#options.apply('an operator set a drain or a weight');
+    for (const override of overrides) this.#log('override.set', override, describeOverride(override));
+    await this.#options.apply(cause);
   }
 
   /**
@@ -101,7 +147,7 @@ export class OverrideManager {
     const { store, onChange, apply } = this.#options;
     const { added, removed, hasChanged } = store.merge(remote, configHash);
     for (const override of added)
-      this.#log('override.set', override.realserver, `${describeOverride(override)}, synced from ${from}`);
+      this.#log('override.set', override, `${describeOverride(override)}, synced from ${from}`);
     const ended = removed.filter((override) => !added.some((other) => isSameOverrideTarget(override, other)));
     this.#logEnded('override.removed', ended, `was removed, synced from ${from}`);
     if (hasChanged) onChange();
@@ -117,19 +163,13 @@ export class OverrideManager {
   }
 
   #logEnded(code: EventCode, removed: readonly Override[], outcome: string): void {
-    for (const override of removed) {
-      const { realserver, owner, weight } = override;
-      const type = weight === 0 ? 'drain' : 'weight override';
-      this.#log(
-        code,
-        realserver,
-        `the ${type} of ${realserver}${formatServiceSuffix(override)} set by ${owner} ${outcome}`,
-      );
-    }
+    for (const own of removed) this.#log(code, own, `${nameOverride(own)} set by ${own.owner} ${outcome}`);
   }
 
-  #log(code: EventCode, realserver: string, message: string): void {
-    this.#options.journal.log('notice', code, message, { realserver });
+  #log(code: EventCode, override: Override, message: string): void {
+    this.#options.journal.log('notice', code, message, {
+      realserver: getShiftedGroup(override) ?? override.realserver,
+    });
   }
 
   /**
@@ -161,15 +201,4 @@ export class OverrideManager {
       `${realserver} is not a realserver of ${service === null ? 'any service' : `service ${service}`}`,
     );
   }
-}
-
-function describeOverride(override: Override): string {
-  const { realserver, owner, reason, weight, until } = override;
-  const effect = weight === 0 ? 'is drained' : `has weight ${weight}`;
-  const end = weight === 0 || until === null ? '' : ` for ${Math.round((until - override.since) / 1000)} s`;
-  return `${realserver} ${effect}${formatServiceSuffix(override)}${end} (${owner}${reason === null ? '' : `: ${reason}`})`;
-}
-
-function formatServiceSuffix({ service }: Override): string {
-  return service === null ? '' : ` in ${service}`;
 }

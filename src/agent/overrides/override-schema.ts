@@ -1,8 +1,8 @@
 /** Schemas of overrides.json, removals.json and names.json. */
 import * as z from 'zod/mini';
 import { dictionary, timeSchema, weightSchema } from '../../model/config/field-schemas.ts';
+import type { Override } from '../../model/table/weight-override.ts';
 import type { Naming } from './name-history.ts';
-import type { Override } from './weight-override.ts';
 import type { OverrideSet, Tombstone } from './weight-override-set.ts';
 
 export const overridesSchema: z.ZodMiniType<readonly Override[]> = z.array(

@@ -12,11 +12,7 @@ import {
   type Renames,
   updateNameTable,
 } from '../../model/config/renames.ts';
-import type { StoredConfig } from '../config/config-schema.ts';
-import type { Runtime } from '../runtime/runtime.ts';
-import { StateFile } from '../runtime/state-file.ts';
-import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
-import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
+import { getShiftedGroup } from '../../model/table/shares.ts';
 import {
   hasExpired,
   isSameOverrideTarget,
@@ -24,7 +20,13 @@ import {
   type OverrideTarget,
   withOverrides,
   withoutOverrides,
-} from './weight-override.ts';
+} from '../../model/table/weight-override.ts';
+import type { StoredConfig } from '../config/config-schema.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import { StateFile } from '../runtime/state-file.ts';
+import { addNaming, type Naming, renameEntry, renameOverrides } from './name-history.ts';
+import { nameOverride } from './override-report.ts';
+import { namesSchema, overridesSchema, removalsSchema, type StoredNames } from './override-schema.ts';
 import {
   createTombstones,
   mergeOverrides,
@@ -222,12 +224,12 @@ export class OverrideStore {
   }
 
   #logRenames(renames: Renames): void {
-    const describe = ({ realserver, service }: Override): string =>
-      service === null ? realserver : `${realserver} in ${service}`;
+    const describe = (own: Override): string =>
+      `${getShiftedGroup(own) ?? own.realserver}${own.service === null ? '' : ` in ${own.service}`}`;
     for (const override of this.all) {
       const renamed = renameEntry(override, renames);
       if (renamed === override) continue;
-      const subject = `the ${override.weight === 0 ? 'drain' : 'weight override'} of ${describe(override)}`;
+      const subject = nameOverride(override);
       const fields = { realserver: (renamed ?? override).realserver };
       const [code, outcome] =
         renamed === null

@@ -1,7 +1,7 @@
 /** The set of drains and weight overrides that directors replicate to each other. Does no I/O. */
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import { mergeNewest, TOMBSTONE_TTL_MS } from '../../model/newest-wins.ts';
-import { hasExpired, type Override } from './weight-override.ts';
+import { hasExpired, type Override } from '../../model/table/weight-override.ts';
 
 /** Records that an override was removed, so that a director that was offline does not restore it. */
 export interface Tombstone {

@@ -2,7 +2,7 @@
  * Converts overrides and tombstones (markers for removed overrides) to and from the entries of peer sync datagrams.
  * Does no I/O.
  */
-import type { Override } from '../overrides/weight-override.ts';
+import type { Override } from '../../model/table/weight-override.ts';
 import { type OverrideSet, toSyncedOverride } from '../overrides/weight-override-set.ts';
 import type { PeerOverrideEntry } from '../wire/peer-message.ts';
 

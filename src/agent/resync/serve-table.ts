@@ -1,8 +1,8 @@
 /** The peer's side of a resync: lists the connection table for the receiver, as often as it asks. */
 import { parseConnectionLine } from '../../model/ipvs-connection.ts';
 import { RESYNC_LIMIT_MS } from '../../model/status/resync.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 import type { ListTablePages } from '../kernel/connection-table.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 import type { Channel } from './channel.ts';
 import { BATCH_LINES, type Batch, nextSchema, type Offer } from './messages.ts';
 import type { Selection } from './offered-entries.ts';

@@ -6,9 +6,9 @@
 import { addressToBytes } from '../../model/address.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { type ConnectionLine, parseKernelAddress } from '../../model/ipvs-connection.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 import type { Forwarded } from '../resync/entry-owners.ts';
 import { toSyncEntry } from '../resync/entry-resolver.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
 import { SYNC_FLAGS, type SyncEntry, toStandIn } from '../wire/ipvs-sync.ts';
 import type { VipRoles } from './vip-roles.ts';
 

@@ -6,6 +6,7 @@
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import { getConnectionKey, isTemplate } from '../../model/ipvs-connection.ts';
+import type { DestinationEntry, ServiceEntry } from '../../model/table/ipvs.ts';
 import type { AgentView } from '../decisions/agent-view.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
 import type { SyncNetwork } from '../kernel/sync-listener.ts';
@@ -14,7 +15,6 @@ import { getOwners } from '../resync/entry-owners.ts';
 import { pause } from '../runtime/pause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { findSyncEndpoint } from '../table/sync-daemons.ts';
-import type { DestinationEntry, ServiceEntry } from '../wire/ipvs.ts';
 import { encodeSyncMessages, type SyncEntry } from '../wire/ipvs-sync.ts';
 import { listEntries } from './list-entries.ts';
 import { Risk } from './risk.ts';

@@ -1,7 +1,7 @@
 /** Counts the connections to the VIPs of a VRRP instance, across all services. Does no I/O. */
 import type { Address } from '../../model/address.ts';
 import type { Config } from '../../model/config/config.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
+import type { ServiceEntry } from '../../model/table/ipvs.ts';
 
 export function listInstanceVips(config: Config, instance: string): Set<Address> {
   const found = config.instances.find(({ name }) => name === instance);

@@ -3,8 +3,8 @@
  * changed services are recomputed. For an unchanged service or an unchanged table, the same object is returned again.
  */
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
-import { buildDesiredTable, type DesiredService, isTimeDependent } from './desired-table.ts';
-import type { TableInputs } from './table-inputs.ts';
+import { buildDesiredTable, type DesiredService, isTimeDependent } from '../../model/table/desired-table.ts';
+import type { TableInputs } from '../../model/table/table-inputs.ts';
 
 interface CacheEntry {
   readonly revision: unknown;

@@ -2,7 +2,7 @@
  * Finds the IPVS changes that undo the work of another program. Comparing desired tables is not enough, because the
  * desired table also changes without an event, for example when a drain expires. Does no I/O.
  */
-import { type IpvsChange, isSameDestination, type ServiceEntry } from '../wire/ipvs.ts';
+import { type IpvsChange, isSameDestination, type ServiceEntry } from '../../model/table/ipvs.ts';
 import { isSameService } from './table-diff.ts';
 import { getServiceId, TableLookup } from './table-lookup.ts';
 

@@ -25,8 +25,8 @@ import { LOCAL_DELIVERY_MARK, listPeerForwardedServices } from '../../model/conf
 import type { VipConfig } from '../../model/config/schema/vip.ts';
 import { getReservedMarks } from '../../model/config/via-vip-probes.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
-import { createDestination, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import { createDestination, type ServiceEntry, type ServiceId, serviceKey } from '../../model/table/ipvs.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 
 /** A request to forward the existing connections of a VRRP instance to its previous MASTER, which is still running. */

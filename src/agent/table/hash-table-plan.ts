@@ -3,27 +3,21 @@
  * the order in which the destinations were added, and from the last weight above 0 that each has had
  * (net/netfilter/ipvs/ip_vs_mh.c). The tables of sh and dh depend on that order too. Does no I/O.
  */
-import { compareAddresses } from '../../model/address.ts';
 import {
+  compareDestinations,
   destinationKey,
+  type HashWeights,
   type IpvsChange,
   type IpvsDestination,
   type ServiceEntry,
   type ServiceId,
-} from '../wire/ipvs.ts';
-
-export type HashWeights = ReadonlyMap<string, number>;
+} from '../../model/table/ipvs.ts';
 
 export interface HashRepair {
   readonly key: string;
   /** They must reach the kernel together, because the destination is missing or has another weight in between. */
   readonly changes: readonly IpvsChange[];
   readonly hashWeight: number;
-}
-
-/** The canonical order of addition. */
-export function compareDestinations(left: IpvsDestination, right: IpvsDestination): number {
-  return compareAddresses(left.address, right.address) || left.port - right.port;
 }
 
 /**

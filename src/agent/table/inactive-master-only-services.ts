@@ -5,8 +5,8 @@
 import type { Config } from '../../model/config/config.ts';
 import type { ServiceConfig } from '../../model/config/virtual-service.ts';
 import type { InstanceConfig } from '../../model/config/vrrp-instance.ts';
-import { type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import { buildDesiredTable } from './desired-table.ts';
+import { buildDesiredTable } from '../../model/table/desired-table.ts';
+import { type ServiceEntry, serviceKey } from '../../model/table/ipvs.ts';
 
 /** The VRRP state of an instance, which decides whether this director serves the instance's VIPs. */
 export interface InstanceRole {

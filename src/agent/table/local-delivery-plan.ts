@@ -19,8 +19,8 @@ import {
   LOCAL_DELIVERY_MARK,
   listPeerForwardedServices,
 } from '../../model/config/local-realservers.ts';
-import { createDestination, type ServiceEntry } from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import { createDestination, type ServiceEntry } from '../../model/table/ipvs.ts';
 import type { FwmarkRule } from './fwmark-rules.ts';
 import type { InstanceRole } from './inactive-master-only-services.ts';
 

@@ -5,14 +5,14 @@
  * the slow start, until the realserver has as many entries as the others. Does no I/O.
  */
 import { memoize } from '../../model/memoize.ts';
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import {
   type DestinationEntry,
   destinationKey,
   type IpvsDestination,
   type ServiceEntry,
   serviceKey,
-} from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+} from '../../model/table/ipvs.ts';
 
 /** The load of an established connection, where another entry counts 1 (ip_vs_dest_conn_overhead). */
 const ACTIVE_LOAD = 256;

@@ -1,4 +1,6 @@
 /** Finds the destinations whose connections must end, and those that must survive the kernel's flush. Does no I/O. */
+
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import {
   type DestinationEntry,
   destinationKey,
@@ -6,8 +8,7 @@ import {
   type ServiceEntry,
   type ServiceId,
   serviceKey,
-} from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+} from '../../model/table/ipvs.ts';
 
 export interface PlacedDestination {
   /** The name of the service in the topology. */

@@ -7,8 +7,9 @@
  * in SYN_RECV, and the entry of an aborted connection stays in ESTABLISHED. Every new connection refreshes the entry,
  * so a client such as a proxy could stay on a drained or dead realserver forever.
  */
-import { destinationKey, type ServiceEntry, type ServiceId, serviceKey } from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import { destinationKey, type ServiceEntry, type ServiceId, serviceKey } from '../../model/table/ipvs.ts';
 
 /**
  * Whether any connection entry still points to a realserver with weight 0. Failed realservers that `on_fail: remove` is

@@ -2,8 +2,9 @@
  * Detects UDP flows whose destination is about to be deleted. The kernel drops the datagrams of such a flow until its
  * connection entry expires, which takes minutes. Does no I/O.
  */
-import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+
+import type { DesiredService } from '../../model/table/desired-table.ts';
+import { destinationKey, type IpvsChange, type ServiceEntry, serviceKey } from '../../model/table/ipvs.ts';
 
 /**
  * Whether the changes delete a destination that has UDP flows. A destination with a non-zero weight also counts,

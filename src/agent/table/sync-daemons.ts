@@ -11,9 +11,9 @@ import {
   SYNC_TUNNEL,
 } from '../../model/config/connection-sync.ts';
 import { acceptsPort } from '../../model/config/listeners.ts';
+import type { SyncDaemon } from '../../model/table/ipvs.ts';
 import type { InputRule } from '../kernel/firewall.ts';
 import type { SyncEndpoint } from '../kernel/local-sync-daemon.ts';
-import type { SyncDaemon } from '../wire/ipvs.ts';
 
 /**
  * The least buffer size of the receiving daemon, which silently discards any longer message (ip_vs_sync.c,

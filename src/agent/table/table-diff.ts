@@ -7,6 +7,8 @@
  * A destination that was removed from the configuration first gets weight 0. It is deleted when its connections have
  * ended or its drain timeout expires. Services created by other programs are never changed.
  */
+
+import type { DesiredService } from '../../model/table/desired-table.ts';
 import {
   type DestinationEntry,
   destinationKey,
@@ -16,8 +18,7 @@ import {
   isSameDestination,
   type ServiceEntry,
   serviceKey,
-} from '../wire/ipvs.ts';
-import type { DesiredService } from './desired-table.ts';
+} from '../../model/table/ipvs.ts';
 import type { OwnedService, TableOwnership } from './managed-services.ts';
 
 export interface TablePlan {
@@ -88,10 +89,13 @@ export function planTableChanges(
   return { changes: [...additions, ...deletions], owned: nowOwned, leaving };
 }
 
-type ServiceSettings = Pick<DesiredService, 'drain' | 'weightScale'>;
+type ServiceSettings = Pick<DesiredService, 'drain' | 'weightScale' | 'destinationScales'>;
 
-function toOwnedService({ drain, weightScale }: ServiceSettings, leaving: OwnedService['leaving']): OwnedService {
-  return weightScale === undefined ? { drain, leaving } : { drain, leaving, weightScale };
+function toOwnedService(
+  { drain, weightScale, destinationScales }: ServiceSettings,
+  leaving: OwnedService['leaving'],
+): OwnedService {
+  return { drain, leaving, ...(weightScale && { weightScale }), ...(destinationScales && { destinationScales }) };
 }
 
 function diffService(service: IpvsService, entry: ServiceEntry | undefined): IpvsChange[] {

@@ -6,7 +6,7 @@ import {
   type ServiceEntry,
   type ServiceId,
   serviceKey,
-} from '../wire/ipvs.ts';
+} from '../../model/table/ipvs.ts';
 
 export class TableLookup {
   readonly #entries: ReadonlyMap<string, ServiceEntry>;

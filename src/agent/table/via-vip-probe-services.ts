@@ -7,6 +7,7 @@
 
 import type { Config } from '../../model/config/config.ts';
 import { countProbeMarks, getReservedMarks, type ProbePath } from '../../model/config/via-vip-probes.ts';
+import { type DesiredService, toIpvsTunnel } from '../../model/table/desired-table.ts';
 import {
   createDestination,
   type DestinationEntry,
@@ -14,8 +15,7 @@ import {
   type IpvsDestination,
   isSameDestination,
   type ServiceId,
-} from '../wire/ipvs.ts';
-import { type DesiredService, toIpvsTunnel } from './desired-table.ts';
+} from '../../model/table/ipvs.ts';
 
 export function getInPathServiceId({ family }: ProbePath, mark: number): ServiceId {
   return { kind: 'mark', mark, family };

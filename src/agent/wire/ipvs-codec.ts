@@ -11,8 +11,6 @@ import {
   getFamily,
   PROTOCOL_NUMBERS,
 } from '../../model/address.ts';
-import { MalformedError, Writer } from './byte-cursor.ts';
-import { decodeGeneric } from './genetlink.ts';
 import {
   type DestinationEntry,
   type DestinationId,
@@ -25,7 +23,9 @@ import {
   type ServiceEntry,
   type ServiceId,
   type Tunnel,
-} from './ipvs.ts';
+} from '../../model/table/ipvs.ts';
+import { MalformedError, Writer } from './byte-cursor.ts';
+import { decodeGeneric } from './genetlink.ts';
 import { CMD, CMD_ATTR, encodeCommand } from './ipvs-command.ts';
 import type { Attributes, AttributeWriter } from './netlink-attributes.ts';
 

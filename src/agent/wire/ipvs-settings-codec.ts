@@ -1,8 +1,8 @@
 /** Encodes and decodes the global IPVS settings for generic netlink: version, timeouts and connection sync daemons. */
 import { addressFromBytes, addressToBytes, getFamily } from '../../model/address.ts';
+import type { IpvsTimeouts, SyncDaemon } from '../../model/table/ipvs.ts';
 import { MalformedError } from './byte-cursor.ts';
 import { decodeGeneric } from './genetlink.ts';
-import type { IpvsTimeouts, SyncDaemon } from './ipvs.ts';
 import { CMD, CMD_ATTR, encodeCommand } from './ipvs-command.ts';
 import type { Attributes, AttributeWriter } from './netlink-attributes.ts';
 

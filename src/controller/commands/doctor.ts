@@ -16,7 +16,6 @@ import { type Diagnosis, diagnose } from '../judge/diagnose/diagnose.ts';
 import type { ClusterEvidence } from '../judge/diagnose/diagnostic-data.ts';
 import { mergeFindings } from '../judge/verify/merge-findings.ts';
 import { type ClusterOptions, openCluster, readCluster } from '../load/load-cluster.ts';
-import { describeFileError } from '../load/load-topology.ts';
 import { escapeControlChars } from '../output/escape-control-characters.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
@@ -25,6 +24,7 @@ import { formatTable } from '../output/table.ts';
 import { toDirectorView } from '../reach/read-director.ts';
 import { closeHostConnections } from '../reach/read-hosts.ts';
 import { maskTopology } from '../reach/records/topology-text.ts';
+import { describeFileError } from '../read-text-file.ts';
 
 interface DoctorOptions extends ClusterOptions {
   readonly service?: string;

@@ -5,15 +5,17 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import type { Config } from '../../model/config/config.ts';
 import { selectDirectorConfig } from '../../model/config/per-director.ts';
-import { formatAnsibleInventory } from '../convert/ansible-inventory.ts';
+import { formatAnsibleInventory, listAnsibleLosses } from '../convert/ansible-inventory.ts';
 import { formatDnsZone } from '../convert/dns-zone.ts';
-import { formatIpvsadmRules } from '../convert/ipvsadm/format-rules.ts';
+import { formatIpvsadmRules, listIpvsadmLosses } from '../convert/ipvsadm/format-rules.ts';
 import { exportKeepalived } from '../convert/keepalived/export/export-keepalived.ts';
-import { describeFileError, readTopology, type TopologyOptions } from '../load/load-topology.ts';
+import type { UnsupportedSetting } from '../convert/keepalived/export/unsupported-settings.ts';
+import { readTopology, type TopologyOptions } from '../load/load-topology.ts';
 import { resolveSecrets } from '../load/resolve-secrets.ts';
 import { EXIT, toExitCode } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
-import { createOutput } from '../output/output.ts';
+import { createOutput, type Output } from '../output/output.ts';
+import { describeFileError } from '../read-text-file.ts';
 import { exportRealserverCommand } from './export-realserver.ts';
 import { exportRoutingCommand } from './export-routing/command.ts';
 
@@ -40,7 +42,10 @@ export function exportCommand(): Command {
     .addCommand(ipvsadmCommand())
     .addCommand(dnsCommand())
     .addCommand(
-      createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', formatAnsibleInventory),
+      createTextExportCommand('ansible', 'Prints the hosts as an Ansible YAML inventory.', (config) => ({
+        text: formatAnsibleInventory(config),
+        untold: listAnsibleLosses(config),
+      })),
     )
     .addCommand(exportRealserverCommand())
     .addCommand(exportRoutingCommand('bird'))
@@ -50,10 +55,15 @@ export function exportCommand(): Command {
 
 const TOPOLOGY_ARGUMENT = ['[topology]', 'topology file (same as -t)'] as const;
 
+interface TextExport {
+  readonly text: string;
+  readonly untold?: readonly UnsupportedSetting[];
+}
+
 function createTextExportCommand(
   name: string,
   description: string,
-  render: (config: Config, options: ExportOptions) => string,
+  render: (config: Config, options: ExportOptions) => TextExport,
 ): Command {
   return new Command(name)
     .description(description)
@@ -66,10 +76,12 @@ function createTextExportCommand(
 }
 
 function ipvsadmCommand(): Command {
-  const description = 'Prints the IPVS table as input for `ipvsadm -R`, assuming that every realserver is healthy.';
-  return createTextExportCommand('ipvsadm', description, (config, { director }) =>
-    formatIpvsadmRules(selectServicesOf(config, director)),
-  ).option('--director <name>', 'export the table of this director (required if a service has `per_director`)');
+  const description =
+    'Prints the IPVS table as input for `ipvsadm -R`, assuming that every realserver is healthy. Lists on stderr what a fixed table cannot do.';
+  return createTextExportCommand('ipvsadm', description, (config, { director }) => {
+    const own = selectServicesOf(config, director);
+    return { text: formatIpvsadmRules(own), untold: listIpvsadmLosses(own) };
+  }).option('--director <name>', 'export the table of this director (required if a service has `per_director`)');
 }
 
 function selectServicesOf(config: Config, director: string | undefined): Config {
@@ -95,10 +107,16 @@ function getExportOptions(topology: string | undefined, command: Command): Expor
   return { ...globals, topology: topology ?? globals.topology };
 }
 
-function print(text: string, options: ExportOptions): void {
+function print({ text, untold = [] }: TextExport, options: ExportOptions): void {
   const output = createOutput(options);
   output.text(text.trimEnd());
-  output.document({ schema: 1, text });
+  output.document({ schema: 1, text, ...(untold.length > 0 && { untold }) });
+  printLosses(untold, output);
+}
+
+function printLosses(untold: readonly UnsupportedSetting[], output: Output): void {
+  if (untold.length > 0)
+    output.note(['Not exported:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
 }
 
 function dnsCommand(): Command {
@@ -117,7 +135,7 @@ function dnsCommand(): Command {
         throw new Failure(EXIT.badInput, 'the topology has no `dns` section', [
           'example: dns: { www.example.com: [192.0.2.100] }',
         ]);
-      print(formatDnsZone(config, Number(ttl)), options);
+      print({ text: formatDnsZone(config, Number(ttl)) }, options);
     });
 }
 
@@ -159,8 +177,7 @@ async function exportFiles(options: ExportOptions): Promise<number> {
     ]);
   else output.text(first.text.trimEnd());
   output.document({ schema: 1, files: selected, untold });
-  if (untold.length > 0)
-    output.note(['Not exported:', ...untold.map(({ path, why }) => `  ${path}: ${why}`)].join('\n'));
+  printLosses(untold, output);
   return toExitCode([untold.length > 0 ? 'differences' : 'done']);
 }
 

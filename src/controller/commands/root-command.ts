@@ -1,5 +1,6 @@
 /** The root command of lvsctl, with the global options. It imports no other command, so that `--help` stays fast. */
 import { Command, Option } from 'commander';
+import { createOutput } from '../output/output.ts';
 import { getVersion } from './version.ts';
 
 const EXAMPLES = `
@@ -23,13 +24,16 @@ Exit codes:
   130  interrupted`;
 
 export function rootCommand(): Command {
+  const topologies: string[] = [];
   return new Command('lvsctl')
+    .on('option:topology', (file: string) => topologies.push(file))
+    .hook('preAction', (root, command) => warnOfUnusedTopologies(topologies, root, command))
     .description('Deploys and operates a Linux Virtual Server cluster over SSH, from one YAML topology file.')
     .version(getVersion(), '--version')
     .option('-t, --topology <file>', 'topology file (default: $LVSCTL_TOPOLOGY, then ./topology.yaml)')
     .option(
       '-i, --inventory <file>',
-      'Ansible inventory with the SSH settings of the hosts (repeat the option to merge several)',
+      'Ansible inventory with the hosts and their SSH settings (repeat the option to merge several)',
       (source: string, previous: string[] = []) => [...previous, source],
     )
     .option(
@@ -49,4 +53,14 @@ export function rootCommand(): Command {
     .addHelpText('after', EXAMPLES)
     .showSuggestionAfterError()
     .exitOverride();
+}
+
+/** Unlike inventories, topologies are not merged: the argument counts, or else the last -t. */
+function warnOfUnusedTopologies(options: readonly string[], root: Command, command: Command): void {
+  const argument = command.processedArgs[command.registeredArguments.findIndex((own) => own.name() === 'topology')];
+  const used = argument ?? options.at(-1);
+  for (const file of new Set(options).difference(new Set([used])))
+    createOutput(root.opts()).warn(
+      `${file} is ignored, because ${used} is the topology; to combine files, use \`extends\``,
+    );
 }

@@ -11,7 +11,7 @@ export interface Origin {
 }
 
 export type Draft =
-  | { readonly kind: 'value'; readonly value: string | number | boolean }
+  | { readonly kind: 'value'; readonly value: string | number | boolean; readonly tag?: '!unsafe' }
   | { readonly kind: 'list'; readonly items: readonly Item[] }
   | { readonly kind: 'map'; readonly entries: readonly Entry[] };
 

@@ -44,7 +44,7 @@ function hasComments(draft: Draft): boolean {
 }
 
 function formatInline(draft: Draft): string {
-  if (draft.kind === 'value') return formatScalar(draft.value);
+  if (draft.kind === 'value') return `${draft.tag ? `${draft.tag} ` : ''}${formatScalar(draft.value)}`;
   if (draft.kind === 'list') return `[${draft.items.map((item) => formatInline(item.draft)).join(', ')}]`;
   if (draft.entries.length === 0) return '{}';
   return `{ ${draft.entries.map((entry) => `${formatScalar(entry.key)}: ${formatInline(entry.draft)}`).join(', ')} }`;
@@ -62,7 +62,7 @@ function formatScalar(value: string | number | boolean): string {
 
 /** Escapes the characters that YAML forbids or treats as line breaks, and that a terminal would act on. */
 function escapeControls(text: string): string {
-  return text.replaceAll(/[\p{Cc}\u2028\u2029]/gu, escapeCharacter);
+  return text.replaceAll(/[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu, escapeCharacter);
 }
 
 function escapeCharacter(character: string): string {

@@ -4,7 +4,7 @@ import { toAnsibleValue } from '../../model/config/parser/ansible-values.ts';
 import { parseYamlDocument } from '../../model/config/parser/yaml-document.ts';
 import { createNodeError, type Raw, type RawMap } from '../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../model/config/suggest-name.ts';
-import type { RawProblem } from '../../model/config/validation-problem.ts';
+import { hasTooManyErrors, type RawProblem } from '../../model/config/validation-problem.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
 import { expandHosts } from './host-range.ts';
 import { hideValues } from './inventory-error.ts';
@@ -69,6 +69,7 @@ function parseRoot(root: Raw, context: ParseContext): void {
   for (const [name, raw] of root.entries) parseGroup(name, raw, context);
 }
 
+const MAX_SKIPPED = 2_000;
 const SECTIONS = ['hosts', 'vars', 'children'];
 
 function isNull(raw: Raw): boolean {
@@ -85,16 +86,19 @@ function parseGroup(name: string, raw: Raw, context: ParseContext): void {
     return;
   }
   for (const [section, child] of raw.entries) {
-    if (!SECTIONS.includes(section)) {
-      const expected = 'one of hosts, vars, children';
-      const suggestion = suggestName(section, SECTIONS);
-      const message = `unknown key '${hideValues(section)}' in group '${name}'`;
-      const finding = createNodeError(atKey(child), message, expected, suggestion);
-      // A misspelt section would lose hosts or settings, so it is always an error.
-      (suggestion === null ? context.skipped : context.findings).push(finding);
-    } else if (child.kind === 'map') parseSection(section, child, group, context);
+    if (!SECTIONS.includes(section)) reportUnknownSection(name, section, child, context);
+    else if (child.kind === 'map') parseSection(section, child, group, context);
     else if (!isNull(child)) parseScalarSection(section, child, group, context);
   }
+}
+
+function reportUnknownSection(group: string, section: string, raw: Raw, { findings, skipped }: ParseContext): void {
+  if (hasTooManyErrors(findings)) return;
+  const suggestion = suggestName(section, SECTIONS);
+  const message = `unknown key '${hideValues(section)}' in group '${group}'`;
+  const finding = createNodeError(atKey(raw), message, 'one of hosts, vars, children', suggestion);
+  // A misspelt section would lose hosts or settings, so it is always an error. So are the keys of a foreign file.
+  (suggestion === null && skipped.length < MAX_SKIPPED ? skipped : findings).push(finding);
 }
 
 /**

@@ -5,9 +5,8 @@ import { formatByteLimit, INPUT_LIMITS } from '../../model/input-limits.ts';
 import { InventoryError } from '../inventory/inventory-error.ts';
 import { enforceLimit, InventoryLimitError } from '../inventory/inventory-limits.ts';
 import type { InventoryFile, VarsFolder } from '../inventory/vars-files.ts';
-import { readTextFile } from '../read-text-file.ts';
+import { describeFileError, readTextFile } from '../read-text-file.ts';
 import { isHostList } from './inventory-options.ts';
-import { describeFileError } from './load-topology.ts';
 
 export interface InventoryFiles {
   /** The files in the order in which they are merged. */
@@ -17,9 +16,9 @@ export interface InventoryFiles {
 }
 
 const IGNORED_FILES =
-  /^\.|^(?:group_vars|host_vars|vars_plugins)$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|ini|cfg|retry)$/;
+  /^\.|^(?:group_vars|host_vars|vars_plugins)$|~$|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry)$/;
 const NO_FILES =
-  'the folder contains no inventory file (as in Ansible, .ini, .cfg, .txt and .md files in a folder are ignored)';
+  'the folder contains no inventory file (as in Ansible, .cfg, .txt and .md files in a folder are ignored)';
 
 /**
  * Reads the sources: files, folders and host lists.

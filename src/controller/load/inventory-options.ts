@@ -1,5 +1,6 @@
 /** The command-line options that name the inventories and the password of Ansible Vault. */
 import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import type { Config } from '../../model/config/config.ts';
 import type { GlobalOptions } from '../output/output.ts';
@@ -32,4 +33,8 @@ export function formatInventoryArguments({ inventory = [], vaultPasswordFile }: 
     ...inventory.flatMap((source) => ['-i', source]),
     ...(vaultPasswordFile === undefined ? [] : ['--vault-password-file', vaultPasswordFile]),
   ];
+}
+
+export function expandHome(path: string): string {
+  return path.replace(/^~(?=\/|$)/, homedir);
 }

@@ -35,10 +35,12 @@ export function createEvaluator(inventory: Inventory, playbook: PlaybookContext 
       resolving.pop();
     }
   };
+  let hostsByName: ReadonlyMap<string, InventoryHost> | undefined;
   const hostvars: LazyDict = {
     lazyKeys: () => inventory.hosts.map(({ name }) => name),
     lazyGet(name) {
-      const host = inventory.hosts.find((candidate) => candidate.name === name);
+      hostsByName ??= new Map(inventory.hosts.map((host) => [host.name, host]));
+      const host = hostsByName.get(name);
       return host && ({ lazyKeys: () => Object.keys(host.vars), lazyGet: createScope(host) } satisfies LazyDict);
     },
   };

@@ -63,6 +63,7 @@ export interface LoadedCluster {
   readonly expectedOwner: ExpectedOwner;
   readonly hosts: readonly ListedHost[];
   readonly inventoryNames: readonly string[];
+  readonly inventoryGroups: readonly string[];
   readonly locate: HostLocator;
 }
 
@@ -132,6 +133,7 @@ export async function openCluster(
     expectedOwner,
     hosts,
     inventoryNames: inventory?.hosts.map(({ name }) => name) ?? [],
+    inventoryGroups: source.inventoryGroups ?? [],
     locate: createHostLocator(config, inventory, options),
   };
 }
@@ -173,7 +175,7 @@ export interface ReadClusterOptions {
  * @throws FatalHostError (policy) if a director serves another cluster
  */
 export async function readCluster(
-  { config, targets, connect, expectedOwner, locate }: LoadedCluster,
+  { config, targets, connect, expectedOwner, locate, inventoryGroups }: LoadedCluster,
   options: ReadClusterOptions = {},
 ): Promise<RefreshableSnapshot> {
   // Hash the agent releases while the state of the hosts is being read.
@@ -193,7 +195,7 @@ export async function readCluster(
     const nowSeconds = options.nowSeconds ?? Math.floor(getSystem().wall() / 1000);
     const running = await readFormerConfigs(readings, sha256Hex(serializeConfigForHash(config)), sha256Hex);
     const past = { formerName: expectedOwner.formerName, running, locate };
-    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past };
+    const environment = { digest: sha256Hex, releases: { x64, arm64 }, nowSeconds, past, inventoryGroups };
     if (options.service !== undefined) return await readForService(config, options.service, readings, environment);
     const rebuild = (readings: readonly HostSnapshot[]) => {
       // Another cluster may have taken a director while this run waited for the lock.

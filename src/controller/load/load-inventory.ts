@@ -22,9 +22,9 @@ import { canPrompt, promptSecret } from '../output/prompt.ts';
 import { quote } from '../transport/shell/quote.ts';
 import { createDecrypter, listWithAnsible, type VaultAccess } from './ansible-programs.ts';
 import { type InventoryFiles, openVarsFolder, readInventoryFiles } from './inventory-files.ts';
-import type { InventoryOptions } from './inventory-options.ts';
+import { type InventoryOptions, toAbsoluteSource } from './inventory-options.ts';
 import { createEvaluator, type PlaybookContext } from './inventory-templates.ts';
-import { printProblems, reportInvalidFile } from './load-topology.ts';
+import { printProblems, reportInvalidFile } from './report-problems.ts';
 
 /** A playbook opens the cluster again for each cluster task. That must not repeat a prompt or a call to a cloud API. */
 let askedPassword: string | null = null;
@@ -41,10 +41,18 @@ export async function readInventory(
   playbook: PlaybookContext | null = null,
 ): Promise<Inventory | null> {
   if (sources.length === 0) return null;
-  const output = createOutput(options);
+  return parseInventory(sources, await getVaultAccess(options), createOutput(options), playbook);
+}
+
+/** Like {@link readInventory}, for a caller that cannot wait for a prompt. */
+export function parseInventory(
+  sources: readonly string[],
+  vault: VaultAccess,
+  output: Output,
+  playbook: PlaybookContext | null = null,
+): Inventory {
   const name = sources.join(', ');
   const { files, folders } = readFiles(sources);
-  const vault = await getVaultAccess(options, output);
   const all = [...folders, ...(playbook === null ? [] : [dirname(playbook.file)])];
   // Ansible reads a folder again for each source in it, so its last position counts.
   const distinct = all.filter(
@@ -72,9 +80,9 @@ function readFiles(sources: readonly string[]): InventoryFiles {
   }
 }
 
-async function getVaultAccess(options: InventoryOptions, output: Output): Promise<VaultAccess> {
+export async function getVaultAccess(options: InventoryOptions): Promise<VaultAccess> {
   if (!options.askVaultPass) return { passwordFile: options.vaultPasswordFile, password: undefined };
-  if (!canPrompt(output))
+  if (!canPrompt(createOutput(options)))
     throw new Failure(EXIT.badInput, 'cannot ask for the vault password: there is no terminal', [
       'use --vault-password-file instead of --ask-vault-pass',
     ]);
@@ -94,7 +102,7 @@ function listIfOnlyAnsibleCan(
     return kind === null ? [] : [`${file.path}, which is ${kind}`];
   });
   if (reason === undefined) return null;
-  const key = JSON.stringify([sources, vault.passwordFile]);
+  const key = JSON.stringify([sources.map(toAbsoluteSource), vault.passwordFile]);
   const usesVarsFiles = files.some(({ text }) => /^use_vars_plugins\s*:/m.test(text));
   try {
     const listing = listings.get(key) ?? listWithAnsible(sources, usesVarsFiles, vault);

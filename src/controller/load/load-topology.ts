@@ -1,22 +1,22 @@
 /** Loads the topology file, so that all commands use the same search path, messages and exit code. */
 
 import { globSync, realpathSync, statSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Config } from '../../model/config/config.ts';
-import { type FileProblem, type IncludedFiles, isGlob } from '../../model/config/include/read-topology-tree.ts';
+import { isGlob } from '../../model/config/glob-pattern.ts';
+import type { FileProblem, IncludedFiles } from '../../model/config/include/read-topology-tree.ts';
 import { type LoadedTopology, loadTopology } from '../../model/config/load-topology.ts';
-import { createErrorAt, formatProblem, type Problem } from '../../model/config/validation-problem.ts';
-import { formatQuantity } from '../../model/input-limits.ts';
-import { escapeControlChars } from '../output/escape-control-characters.ts';
+import { createErrorAt, type Problem } from '../../model/config/validation-problem.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
-import { createOutput, type GlobalOptions, type Output } from '../output/output.ts';
+import { createOutput } from '../output/output.ts';
 import { describeFileError, readTextFile, TextFileError } from '../read-text-file.ts';
+import { createHostSelector, findInventoryProblem } from './inventory-hosts.ts';
+import { expandHome, type InventoryOptions } from './inventory-options.ts';
+import { getVaultAccess } from './load-inventory.ts';
+import { printProblems, reportInvalidFile } from './report-problems.ts';
 
-export { describeFileError };
-
-export interface TopologyOptions extends GlobalOptions {
+export interface TopologyOptions extends InventoryOptions {
   /** From the argument or -t. The default is $LVSCTL_TOPOLOGY, or else ./topology.yaml. */
   readonly topology?: string | undefined;
 }
@@ -27,10 +27,12 @@ export function getTopologyPath(options: TopologyOptions, environment: NodeJS.Pr
 
 /**
  * Reads and validates the topology file. Validation errors are not thrown, but returned as `problems`.
- * @throws Failure (bad input) if the file cannot be read
+ * @param checksInventory - whether to report an unreadable inventory, even if no group needs it
+ * @throws Failure (bad input) if the file cannot be read, or an inventory that a group needs is invalid
  */
 export async function loadTopologyFile(
   options: TopologyOptions,
+  checksInventory = false,
 ): Promise<{ readonly file: string } & (LoadedTopology | { readonly problems: readonly Problem[] })> {
   const file = getTopologyPath(options);
   let text: string;
@@ -47,7 +49,12 @@ export async function loadTopologyFile(
     const reason = describeFileError(error as NodeJS.ErrnoException);
     throw new Failure(EXIT.badInput, `cannot read the topology ${file}: ${reason}`, hints, { cause: error });
   }
-  return { file, ...loadTopology(text, file, dirname(resolve(file)), createIncludedFiles(resolve(file))) };
+  const sources = {
+    ...createIncludedFiles(resolve(file)),
+    selectHosts: createHostSelector(dirname(file), options, await getVaultAccess(options)),
+    ...(checksInventory && options.inventory === undefined && { findInventoryProblem }),
+  };
+  return { file, ...loadTopology(text, file, dirname(resolve(file)), sources) };
 }
 
 /**
@@ -62,36 +69,25 @@ export async function readTopology(options: TopologyOptions): Promise<Config> {
 export interface TopologySource {
   readonly text: string;
   readonly config: Config;
+  readonly inventoryGroups?: readonly string[];
 }
 
-/** Like {@link readTopology}, but also returns the text, with the included files merged into it. */
+/** Like {@link readTopology}, but also returns the text, with the other files and the inventory's hosts in it. */
 export async function readTopologySource(options: TopologyOptions): Promise<TopologySource> {
   const output = createOutput(options);
   const loaded = await loadTopologyFile(options);
   if ('problems' in loaded) throw reportInvalidFile(loaded.file, loaded.problems, output);
   if (output.verbosity >= 0) printProblems(loaded.warnings, output);
   const { inventory } = loaded.config;
-  const config = { ...loaded.config, inventory: inventory?.replace(/^~(?=\/|$)/, homedir()) ?? null };
-  return { text: loaded.text, config };
-}
-
-/** Prints problems on stderr, one per line, in the `file:line:column` format of compilers. */
-export function printProblems(problems: readonly Problem[], output: Output): void {
-  for (const problem of problems) output.messages.write(`${escapeControlChars(formatProblem(problem))}\n`);
-}
-
-/** Prints the problems and returns a Failure that gives the number of errors. */
-export function reportInvalidFile(file: string, problems: readonly Problem[], output: Output): Failure {
-  printProblems(problems, output);
-  const errors = problems.filter(({ severity }) => severity === 'error').length;
-  return new Failure(EXIT.badInput, `${file} has ${formatQuantity(errors, 'error')}`);
+  const config = { ...loaded.config, inventory: inventory && expandHome(inventory) };
+  return { text: loaded.text, config, inventoryGroups: loaded.inventoryGroups };
 }
 
 function createIncludedFiles(mainFile: string): IncludedFiles {
   const locate = (path: string): string => (path === '' ? mainFile : resolve(dirname(mainFile), path));
   return {
     find(pattern, folder) {
-      const expanded = pattern.replace(/^~(?=\/)/, homedir);
+      const expanded = expandHome(pattern);
       const toPath = (match: string): string => (isAbsolute(match) ? match : join(folder, match));
       if (!isGlob(pattern)) return [toPath(expanded)];
       try {

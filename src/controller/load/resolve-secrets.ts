@@ -14,8 +14,7 @@ import { mapSecrets, type SecretSource } from '../../model/config/secret-source.
 import { isProxyUrl, isWebhookUrl, PROXY_URL_FORMAT, WEBHOOK_URL_FORMAT } from '../../model/config/webhook-url.ts';
 import { EXIT } from '../output/exit-code.ts';
 import { Failure } from '../output/expected-error.ts';
-import { readTextFile } from '../read-text-file.ts';
-import { describeFileError } from './load-topology.ts';
+import { describeFileError, readTextFile } from '../read-text-file.ts';
 
 /**
  * Returns the configuration with every secret reference replaced by the secret's value.

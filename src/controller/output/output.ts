@@ -4,7 +4,7 @@
  * printing stops but the command continues.
  */
 import { type ControllerSystem, getSystem, type Sink } from '../system.ts';
-import { escapeControlChars } from './escape-control-characters.ts';
+import { escapeControlChars, escapeJson } from './escape-control-characters.ts';
 import { createStyle, isUtf8Locale, type Style, shouldUseColor } from './style.ts';
 
 /** The options of the root command, as parsed by commander. */
@@ -78,10 +78,10 @@ export function createOutput(options: GlobalOptions = {}, streams: OutputStreams
       if (!json) out(`${text}\n`);
     },
     document: (value) => {
-      if (json) out(`${JSON.stringify(value, null, 2)}\n`);
+      if (json) out(`${escapeJson(JSON.stringify(value, null, 2))}\n`);
     },
     event: (value) => {
-      if (json) out(`${JSON.stringify(value)}\n`);
+      if (json) out(`${escapeJson(JSON.stringify(value))}\n`);
     },
     note: (text) => {
       if (verbosity >= 0) message(text);

@@ -19,6 +19,11 @@ export function canScaleWeights(scheduler: SchedulerName): boolean {
   return scheduler in RAMP_STEPS;
 }
 
+/** Returns the smallest weight in the kernel that leaves room for a slow start. */
+export function getRampSteps({ scheduler, slowStartMs }: ServiceConfig): number {
+  return slowStartMs === 0 ? 1 : (RAMP_STEPS[scheduler] ?? 1);
+}
+
 /**
  * Returns the power of ten by which the kernel's weights are larger than the operator's. The kernel has only whole
  * weights, so a slow start needs room below the smallest one.

@@ -3,12 +3,15 @@
  * before the slow parsing. The counts are lower bounds. topology-size.ts has the exact ones.
  */
 
-import { INPUT_LIMITS } from '../input-limits.ts';
+import { formatCount, INPUT_LIMITS } from '../input-limits.ts';
 import type { OutlineEntry } from './parser/yaml-outline.ts';
 import type { EntryCheck } from './parser/yaml-size.ts';
 import { SECTION_LIMITS, TOO_MANY_DESTINATIONS } from './topology-size.ts';
 
 const IPV6_ADDRESS = /::|(?::[0-9a-f]{1,4}){7}/i;
+
+const MAX_TOP_LEVEL_KEYS = 1_000;
+const NO_TOPOLOGY = `the file has more than ${formatCount(MAX_TOP_LEVEL_KEYS)} top-level keys, so it is no topology; check its path and its indentation`;
 
 export class TopologyOutline {
   readonly #sectionSizes = new Map<string, number>();
@@ -18,6 +21,15 @@ export class TopologyOutline {
   #ipv4ServicesWithAll = 0;
 
   addFile(text: string): EntryCheck {
+    const countSections = this.#createCounter(text);
+    let topLevelKeys = 0;
+    return (entry) => {
+      const isSection = entry.kind === 'key' && entry.depth === 1 && !text.startsWith('x-', entry.nameStart);
+      return isSection && ++topLevelKeys > MAX_TOP_LEVEL_KEYS ? NO_TOPOLOGY : countSections(entry);
+    };
+  }
+
+  #createCounter(text: string): EntryCheck {
     const isIpv4 = !IPV6_ADDRESS.test(text);
     const keys: string[] = [];
     let serviceKeys = new Set<string>();
@@ -57,7 +69,7 @@ export class TopologyOutline {
 }
 
 function usesAllRealservers(keys: ReadonlySet<string>): boolean {
-  return keys.has('listen') && !keys.has('realservers') && !keys.has('<<');
+  return keys.has('listen') && !['realservers', 'shares', '<<'].some((key) => keys.has(key));
 }
 
 /** Whether the entry starts an item of a service's list. A block list may have the indentation of its key. */

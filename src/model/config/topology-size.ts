@@ -55,6 +55,11 @@ function createDestinationCounter({
     getFamily,
   );
   return (service) => {
+    if (service.realservers === undefined && service.shares !== undefined)
+      return {
+        destinations: service.shares.reduce((sum, [name]) => sum + (groupSizes.get(name) ?? 1), 0),
+        ownChecks: 0,
+      };
     if (service.realservers === undefined)
       return { destinations: addresses.get(getServiceFamily(service))?.length ?? 0, ownChecks: 0 };
     const counts = { destinations: 0, ownChecks: 0 };

@@ -1,10 +1,12 @@
 /** Errors and warnings about an input file, with their position. {@link formatProblem} formats them for display. */
 
+import { INPUT_LIMITS } from '../input-limits.ts';
+
 export interface Position {
   /** The line number in the file. Lines and columns are both counted from 1. */
   readonly line: number;
   readonly column: number;
-  /** Set only for a position in a file that a topology includes. */
+  /** Set only for a position outside the main file of a topology. */
   readonly file?: string;
 }
 
@@ -33,7 +35,7 @@ export interface Problem extends Position {
 }
 
 /** A problem without the name of the main file, as the parsers and validation rules produce it. */
-export type RawProblem = Omit<Problem, 'file'> & Position & { readonly hint?: Hint };
+export type RawProblem = Omit<Problem, 'file'> & Position & { readonly hint?: Hint | undefined };
 
 /** What a parser knows about its finding. `explainFindings` turns it into text. */
 export interface Hint {
@@ -50,7 +52,7 @@ export function createErrorAt(position: Position, message: string, path = ''): R
   return { ...position, path, message, expected: null, suggestion: null, severity: 'error' };
 }
 
-/** Formats a problem as `file:line:col: path: message (expected …; did you mean …?)`. */
+/** Formats a problem as `file:line:col: path: message (expected …; did you mean …?)`, on one line. */
 export function formatProblem(problem: Problem): string {
   const where = `${problem.file}:${problem.line}:${problem.column}`;
   const label = problem.severity === 'warning' ? 'warning: ' : '';
@@ -59,7 +61,26 @@ export function formatProblem(problem: Problem): string {
     problem.expected === null ? '' : `expected ${problem.expected}`,
     problem.suggestion === null ? '' : `did you mean '${problem.suggestion}'?`,
   ].filter((hint) => hint !== '');
-  return `${where}: ${label}${path}${problem.message}${hints.length === 0 ? '' : ` (${hints.join('; ')})`}`;
+  const text = `${where}: ${label}${path}${problem.message}${hints.length === 0 ? '' : ` (${hints.join('; ')})`}`;
+  return text.replaceAll('\n', '\\n');
+}
+
+/** Whether a reader may stop. The input is then certain to be refused, so nothing is dropped silently. */
+export function hasTooManyErrors(findings: readonly RawProblem[]): boolean {
+  return findings.length > INPUT_LIMITS.problems && findings.at(-1)?.severity === 'error';
+}
+
+/** Keeps the first problems, errors before warnings. One more problem says that the others are missing. */
+export function limitProblems<Found extends RawProblem>(problems: readonly Found[]): readonly Found[] {
+  if (problems.length <= INPUT_LIMITS.problems) return problems;
+  const ranked = problems.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'));
+  const kept = new Set(ranked.slice(0, INPUT_LIMITS.problems));
+  const message = `there are more problems; only the first ${INPUT_LIMITS.problems} are shown`;
+  const next = ranked[INPUT_LIMITS.problems] as Found;
+  return [
+    ...problems.filter((problem) => kept.has(problem)),
+    { ...next, path: '', message, expected: null, suggestion: null, hint: undefined },
+  ];
 }
 
 /** Removes duplicates and sorts by file, line and column. Findings at the same position keep their order. */

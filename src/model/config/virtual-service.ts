@@ -5,6 +5,7 @@ import {
   addedLater,
   addressSchema,
   decimal,
+  dictionary,
   type Infer,
   integer,
   markSchema,
@@ -33,6 +34,8 @@ const destinationSchema = z.object({
   weight: weightSchema,
   ...realserverEntry.shape,
   standby: z.optional(z.literal(true)),
+  /** The key of the service's `shares` that the realserver belongs to. A standby has none. */
+  shareGroup: z.optional(nameSchema),
   /**
    * The health checks of the service, followed by the realserver's own checks. The realserver is healthy only if all
    * checks pass.
@@ -77,6 +80,8 @@ const serviceFields = z.object({
   schedulerFallback: z.boolean(),
   persistence: z.nullable(z.object({ ...persistence.shape, netmask: integer(0, 128) })),
   realservers: z.array(destinationSchema),
+  /** The percentage of the new connections for each group. */
+  shares: z.optional(dictionary(integer(0, 100))),
   onFail: z.object({ action: z.literal(['quiesce', 'remove', 'reset']), ...onFail.shape }),
   oneWriter: z.optional(z.literal(true)),
   /** Set if, and only if, the service has standbys. */

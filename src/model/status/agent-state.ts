@@ -13,6 +13,7 @@ import { type destinationState, serviceState } from './ipvs-state.ts';
 import { directorLoad } from './load-state.ts';
 import { notifyState } from './notify-state.ts';
 import { openEnum } from './open-enum.ts';
+import { shareState } from './shares.ts';
 import { instanceState, type trackerState } from './vrrp-instance-state.ts';
 
 const overrideState = z.object({
@@ -235,6 +236,8 @@ export const agentState = z.object({
   /** Absent unless a realserver drains itself. */
   selfDrains: z.array(selfDrainState).optional(),
   overrides: z.array(overrideState),
+  /** Absent unless a service has `shares`. */
+  shares: z.array(shareState).optional(),
   /**
    * Why the agent cannot save its drains and weight overrides, for example because the disk is full. They are in
    * effect, but only in memory. Absent if they are saved.

@@ -8,7 +8,7 @@ import type { AgentState } from './agent-state.ts';
  * `timed_weight` stands for `until` in `POST /v1/weight`, `config_changes` for `base` in `PUT /v1/config`,
  * `withdrawal` for `POST /v1/withdraw` and `POST /v1/announce`, `trial` for the routes of a trial,
  * `roles_and_standbys` for the keys `role`, `standby` and `action: reset` in a configuration,
- * `key_replacement` for the files of `lvsctl replace-key`, `one_writer` for that key, and `history`
+ * `key_replacement` for the files of `lvsctl replace-key`, `one_writer` and `shares` for those keys, and `history`
  * for the routes below `/v1/history`.
  */
 export const CAPABILITIES = [
@@ -20,6 +20,7 @@ export const CAPABILITIES = [
   'key_replacement',
   'one_writer',
   'history',
+  'shares',
 ] as const;
 
 export function hasCapability({ capabilities = [] }: AgentState, name: (typeof CAPABILITIES)[number]): boolean {

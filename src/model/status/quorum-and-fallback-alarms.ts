@@ -10,6 +10,7 @@ import type { AgentState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 import { describeSecondWriters, listRoleHolders } from './roles-and-standbys.ts';
 import { formatSelfDrainNotes } from './self-drains.ts';
+import { describeShares } from './share-notes.ts';
 
 export function listPolicyAlarms(policy: PolicyState): Finding[] {
   const { name, quorum, sorry, failOpen, writer } = policy;
@@ -66,6 +67,7 @@ export function formatPolicyNotes(state: AgentState): string[] {
     ...policies.flatMap(({ name, writer }) =>
       writer?.realserver ? `the writer of service ${name} is ${writer.realserver}` : [],
     ),
+    ...(state.shares ?? []).map((own) => describeShares(own)),
     ...policies.flatMap(formatStandbyNote),
     ...policies.flatMap(formatSuspectNotes),
     ...policies.flatMap(formatSlowStartNotes),

@@ -4,6 +4,7 @@ import { memoize } from '../memoize.ts';
 import type { AgentState, CheckState, PolicyState } from './agent-state.ts';
 import { formatUtcTime } from './drain.ts';
 import { findSelfDrain } from './self-drains.ts';
+import { findShareGroup } from './share-notes.ts';
 
 export function lacksRole(checks: readonly CheckState[]): boolean {
   return checks.some(({ verdict }) => verdict === 'no-role');
@@ -54,6 +55,8 @@ export function explainWaiting(state: AgentState, realserver: string, service: s
   const checks = state.checks.filter((check) => check.service === service && check.realserver === realserver);
   if (checks.some(({ verdict }) => verdict === 'down')) return undefined;
   if (findSelfDrain(state, realserver, service)?.isNeeded === false) return 'it has drained itself';
+  const group = findShareGroup(state, service, realserver);
+  if (group?.percent === 0) return `${group.name} has a share of 0%`;
   if (lacksRole(checks)) return 'it does not have the role';
   if (isSuspect(state, service, realserver)) return 'it is suspect until its next probe passes';
   const writer = findWriter(state, service);

@@ -4,7 +4,7 @@ import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-con
 import { buildInitialStates, type PreviousHealthLookup } from '../../../src/agent/checks/initial-probe-state.ts';
 import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import type { InitialProbeState } from '../../../src/agent/checks/prober.ts';
-import { buildDesiredTable } from '../../../src/agent/table/desired-table.ts';
+import { buildDesiredTable } from '../../../src/model/table/desired-table.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { type CheckState, createCheckState } from '../../../src/agent/checks/health/check-state.ts';
 import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-config.ts';
 import { RealserverStateCache } from '../../../src/agent/checks/realserver-state-cache.ts';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 

@@ -10,14 +10,14 @@ import { buildProbePlan } from '../../../src/agent/checks/health/probes-from-con
 import { buildInitialStates } from '../../../src/agent/checks/initial-probe-state.ts';
 import { KernelWeights } from '../../../src/agent/checks/kernel-weights.ts';
 import { ServicePolicies } from '../../../src/agent/checks/service-health-evaluator.ts';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
-import { buildDesiredTable } from '../../../src/agent/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/table/desired-table-cache.ts';
 import { removeWeightScales, type TableOwnership } from '../../../src/agent/table/managed-services.ts';
 import { planTableChanges } from '../../../src/agent/table/table-diff.ts';
-import type { TableInputs } from '../../../src/agent/table/table-inputs.ts';
-import { destinationKey, type IpvsChange } from '../../../src/agent/wire/ipvs.ts';
 import { SORRY_SERVER_NAME } from '../../../src/model/destination-label.ts';
+import { buildDesiredTable } from '../../../src/model/table/desired-table.ts';
+import { destinationKey, type IpvsChange } from '../../../src/model/table/ipvs.ts';
+import type { TableInputs } from '../../../src/model/table/table-inputs.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
 import { FakeClock } from '../kernel/fakes/fake-clock.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';

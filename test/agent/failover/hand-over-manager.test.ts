@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import type { InstanceReport } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { serviceKey } from '../../../src/model/table/ipvs.ts';
 import { runUntil } from '../../virtual-clock.ts';
 import type { FakeVrrp } from '../fake-vrrp.ts';
 import { instanceReport } from '../instance-report-fixture.ts';

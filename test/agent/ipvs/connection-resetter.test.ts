@@ -7,9 +7,9 @@ import { ConnectionResetter } from '../../../src/agent/ipvs/connection-resetter.
 import { createRescheduleSwitch, withConnectionExpiry } from '../../../src/agent/ipvs/expire-connections.ts';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
-import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import { parseConnectionLine } from '../../../src/model/ipvs-connection.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/model/table/desired-table.ts';
+import { destinationKey, serviceKey } from '../../../src/model/table/ipvs.ts';
 import { runThrough, startVirtualClock } from '../../virtual-clock.ts';
 import { FakeClosedConnections } from '../kernel/fakes/fake-closed-connections.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';

@@ -7,7 +7,7 @@ import { afterAll, expect, it } from 'vitest';
 import { HashTableKeeper } from '../../../src/agent/ipvs/hash-table-keeper.ts';
 import { TableReconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
-import { buildDesiredTable } from '../../../src/agent/table/desired-table.ts';
+import { buildDesiredTable } from '../../../src/model/table/desired-table.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 import { storedConfig } from '../stored-config-fixture.ts';

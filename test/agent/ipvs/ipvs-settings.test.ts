@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { IpvsSettings } from '../../../src/agent/ipvs/ipvs-settings.ts';
 import { KernelError } from '../../../src/agent/kernel/kernel-error.ts';
 import { buildSyncDaemons } from '../../../src/agent/table/sync-daemons.ts';
-import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
+import type { SyncDaemon } from '../../../src/model/table/ipvs.ts';
 import { FakeHost } from '../fake-host.ts';
 import { FakeFirewall } from '../kernel/fakes/fake-firewall.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';

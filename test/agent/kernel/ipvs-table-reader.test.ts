@@ -6,9 +6,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { formatListedName, ListingReader, parseListing } from '../../../src/agent/kernel/ipvs-proc-listing.ts';
 import { TableReader } from '../../../src/agent/kernel/ipvs-table-reader.ts';
 import type { Dump } from '../../../src/agent/kernel/netlink-socket.ts';
-import type { ServiceEntry, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import { AttributeWriter } from '../../../src/agent/wire/netlink-attributes.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { ServiceEntry, ServiceId } from '../../../src/model/table/ipvs.ts';
 
 /** The format printed by net/netfilter/ipvs/ip_vs_ctl.c. */
 const LISTING = `IP Virtual Server version 1.2.1 (size=4096)

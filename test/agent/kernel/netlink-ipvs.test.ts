@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import type { Rawio } from '../../../src/agent/kernel/rawio.ts';
 import { Writer } from '../../../src/agent/wire/byte-cursor.ts';
-import type { IpvsChange } from '../../../src/agent/wire/ipvs.ts';
 import { decodeMessages, type NetlinkMessage } from '../../../src/agent/wire/netlink.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { IpvsChange } from '../../../src/model/table/ipvs.ts';
 import { getPayload, getRecordedExchange } from '../wire/netlink-recordings.ts';
 
 const FAMILY = getRecordedExchange('ipvsadm -A -t 10.0.0.1:80 -s wrr', 0);

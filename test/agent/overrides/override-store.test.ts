@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { OverrideStore } from '../../../src/agent/overrides/override-store.ts';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
 import { Journal } from '../../../src/agent/runtime/journal.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
 import { createRuntime } from '../runtime-fixture.ts';
 
 let folder: string;

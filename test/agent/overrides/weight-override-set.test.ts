@@ -1,7 +1,6 @@
 /** Directors that exchange their overrides in any order converge, and the newest entry wins. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
 import {
   createTombstones,
   mergeOverrides,
@@ -12,6 +11,7 @@ import {
 } from '../../../src/agent/overrides/weight-override-set.ts';
 import { toEntries, toOverrideSet } from '../../../src/agent/peer-sync/override-encoding.ts';
 import { TOMBSTONE_TTL_MS } from '../../../src/model/newest-wins.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
 
 const EMPTY: OverrideSet = { overrides: [], removals: [] };
 const NOW = 1_000;

@@ -5,7 +5,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { TcpTarget } from '../../../src/agent/kernel/tcp-connector.ts';
 import type { FromVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
-import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { destinationKey, serviceKey } from '../../../src/model/table/ipvs.ts';
 import { runFor, runUntil } from '../../virtual-clock.ts';
 import type { Realserver } from '../fake-kernel-agent.ts';
 import { instanceReport } from '../instance-report-fixture.ts';

@@ -1,6 +1,6 @@
 /** Tests `POST /v1/probe` through the whole agent. A fake connector stands in for the forwarding of IPVS. */
 import { beforeEach, expect, it } from 'vitest';
-import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { destinationKey, serviceKey } from '../../../src/model/table/ipvs.ts';
 import { runUntil } from '../../virtual-clock.ts';
 import type { Realserver } from '../fake-kernel-agent.ts';
 import { storedConfig } from '../stored-config-fixture.ts';

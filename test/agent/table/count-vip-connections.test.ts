@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { countInstanceConnections } from '../../../src/agent/table/count-vip-connections.ts';
-import type { ServiceEntry, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { ServiceEntry, ServiceId } from '../../../src/model/table/ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 const STATS = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
 import { DesiredTableCache } from '../../../src/agent/table/desired-table-cache.ts';
-import type { RealserverHealth, ServicePolicy } from '../../../src/agent/table/table-inputs.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/model/table/desired-table.ts';
+import type { RealserverHealth, ServicePolicy } from '../../../src/model/table/table-inputs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 
 /** Returns a harness that queries the cache at increasing times after the realservers came up or failed. */

@@ -8,10 +8,10 @@ import {
   listRelayMarkRules,
   type RelayRequest,
 } from '../../../src/agent/table/failover-connection-relay.ts';
-import { type ServiceEntry, serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
 import type { Config } from '../../../src/model/config/config.ts';
 import type { Mode } from '../../../src/model/config/virtual-service.ts';
+import { type ServiceEntry, serviceKey } from '../../../src/model/table/ipvs.ts';
 import { storedConfig } from '../stored-config-fixture.ts';
 
 const SERVICES = `

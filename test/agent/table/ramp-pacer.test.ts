@@ -1,7 +1,7 @@
 /** Plays slow starts against the reference implementation of wlc, with the delays of the kernel and the agent. */
 import { expect, it } from 'vitest';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
 import { RampPacer } from '../../../src/agent/table/ramp-pacer.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/model/table/desired-table.ts';
 import { wlc } from '../../reference-schedulers/least-connection.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { buildDesiredTable } from '../../../src/agent/table/desired-table.ts';
 import { leavesStaleUdpFlows } from '../../../src/agent/table/stale-udp-flows.ts';
 import { planTableChanges } from '../../../src/agent/table/table-diff.ts';
-import { destinationKey, serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { buildDesiredTable } from '../../../src/model/table/desired-table.ts';
+import { destinationKey, serviceKey } from '../../../src/model/table/ipvs.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 import { storedConfig, webTopology } from '../stored-config-fixture.ts';
 

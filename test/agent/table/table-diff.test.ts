@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { DesiredService } from '../../../src/agent/table/desired-table.ts';
 import type { TableOwnership } from '../../../src/agent/table/managed-services.ts';
 import { isSameService, planTableChanges, type TablePlan } from '../../../src/agent/table/table-diff.ts';
+import { type Address, parseAddress } from '../../../src/model/address.ts';
+import type { DesiredService } from '../../../src/model/table/desired-table.ts';
 import {
   destinationKey,
   type IpvsDestination,
@@ -10,8 +11,7 @@ import {
   isSameDestination,
   type ServiceEntry,
   serviceKey,
-} from '../../../src/agent/wire/ipvs.ts';
-import { type Address, parseAddress } from '../../../src/model/address.ts';
+} from '../../../src/model/table/ipvs.ts';
 import { FakeIpvs } from '../kernel/fakes/fake-ipvs.ts';
 
 const address = (text: string): Address => parseAddress(text)!;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { buildInPathService, getProbeMark, isPathIntact } from '../../../src/agent/table/via-vip-probe-services.ts';
-import { type DestinationEntry, type IpvsDestination, serviceKey } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
 import type { ProbePath } from '../../../src/model/config/via-vip-probes.ts';
+import { type DestinationEntry, type IpvsDestination, serviceKey } from '../../../src/model/table/ipvs.ts';
 
 const PATH: ProbePath = { family: 4, address: '10.77.1.21' as Address, port: 0, mode: 'dr', tunnel: null };
 const [DESTINATION] = buildInPathService(PATH, 7).destinations;

@@ -1,7 +1,7 @@
 /** Builds IPVS services and destinations for tests, with defaults for everything that a test does not set. */
 
-import type { IpvsDestination, IpvsService, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { IpvsDestination, IpvsService, ServiceId } from '../../../src/model/table/ipvs.ts';
 
 export function buildIpvsService(id: ServiceId, rest: Partial<IpvsService> = {}): IpvsService {
   const plain = { onePacket: false, schedulerFallback: false, schedulerPort: false, persistence: null };

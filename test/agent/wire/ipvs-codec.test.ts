@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
-import type { IpvsChange, IpvsDestination, IpvsService, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import {
   decodeDestination,
   decodeService,
@@ -11,6 +10,7 @@ import {
 import { NLMSG_DONE } from '../../../src/agent/wire/netlink.ts';
 import { AttributeWriter } from '../../../src/agent/wire/netlink-attributes.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { IpvsChange, IpvsDestination, IpvsService, ServiceId } from '../../../src/model/table/ipvs.ts';
 import { buildIpvsDestination, buildIpvsService } from './ipvs-builders.ts';
 import { decodeDatagrams, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/agent/wire/byte-cursor.ts';
-import type { SyncDaemon } from '../../../src/agent/wire/ipvs.ts';
 import {
   decodeDaemon,
   decodeInfo,
@@ -11,6 +10,7 @@ import {
   encodeTimeouts,
 } from '../../../src/agent/wire/ipvs-settings-codec.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { SyncDaemon } from '../../../src/model/table/ipvs.ts';
 import { fromHex, getPayload, getRecordedExchange, toAttributeTree } from './netlink-recordings.ts';
 
 const START =

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredConfig } from '../../../src/agent/config/config-schema.ts';
 import type { TableReconciler as Reconciler } from '../../../src/agent/ipvs/table-reconciler.ts';
 import { collectWithoutHelpers } from '../../../src/agent/runtime/v8-tuning.ts';
-import type { DesiredService } from '../../../src/agent/table/desired-table.ts';
+import type { DesiredService } from '../../../src/model/table/desired-table.ts';
 import { createRuntime } from '../../agent/runtime-fixture.ts';
 import { waitUntil } from '../../wait.ts';
 import { getDirectorFiles, readTreeUsage, startSupervisor, startVrrp, stopProcess } from '../director/processes.ts';

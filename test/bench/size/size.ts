@@ -67,7 +67,25 @@ async function measureOfflineCommands(folder: string, smaller: number): Promise<
         ),
       );
   }
-  return goals;
+  return [...goals, await measureInventory(folder, FIRST_STEP)];
+}
+
+/** Compares the time of `validate` for two sizes of an inventory group. */
+async function measureInventory(folder: string, smaller: number): Promise<Goal> {
+  const seconds = [];
+  for (const count of [smaller, 10 * smaller]) {
+    const hosts = Array.from({ length: count }, (_, at) => `web${at} ansible_host=10.1.${at >> 8}.${at & 255} size=2`);
+    writeFileSync(join(folder, 'hosts.ini'), `[web]\n${hosts.join('\n')}\n`);
+    const groups = 'inventory: hosts.ini\ngroups: { web: { inventory: web, weight_from: size } }\n';
+    const file = writeTopology(folder, readWithDefaultTiming('dr').replace(/^realservers:\n(?: .*\n)+/m, groups));
+    const { stderr } = await execa(LVSCTL, ['validate', file], { stdout: 'ignore', env: PRINT_COST });
+    seconds.push(Number.parseFloat(stderr.split('\n').at(-1) ?? ''));
+  }
+  return atMost(
+    `validate, time of ${10 * smaller} inventory hosts relative to ${smaller}`,
+    seconds[1]! / seconds[0]!,
+    12,
+  );
 }
 
 async function timeApply(lab: Lab, file: string): Promise<number> {

@@ -3,7 +3,7 @@
  * on a fake kernel behind an sshd. One in every BUSY realservers gets new connections twice per second. Prints its SSH
  * details as JSON.
  */
-import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
+import { serviceKey } from '../../../src/model/table/ipvs.ts';
 import { instanceReport } from '../../agent/instance-report-fixture.ts';
 import { SshDirector } from '../../scenarios/ssh-director.ts';
 import { renderTopology } from '../director/topology.ts';

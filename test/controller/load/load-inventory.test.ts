@@ -21,6 +21,12 @@ it('reads an inventory folder with group_vars and host_vars like Ansible 2.14', 
   expectSameAsAnsible(await read([resolve(GOLDEN, 'estate')]), resolve(GOLDEN, 'estate.json'));
 });
 
+it('reads the .ini files of a folder, as Ansible does from 2.19', async () => {
+  const folder = writeFiles(EMPTY, { 'lb.yml': 'lb: { hosts: { lb1: } }', 'web.ini': '[web]\nweb1' });
+  expect((await read([folder])).hosts.map(({ name }) => name)).toEqual(['lb1', 'web1']);
+  rmSync(folder, { recursive: true });
+});
+
 it('lets variables next to the playbook override those next to the inventory', async () => {
   const inventory = await read([resolve(GOLDEN, 'hosts.ini')], resolve(GOLDEN, 'estate/play.yml'));
   const [web] = inventory.hosts.filter(({ name }) => name === 'web01.example.com');

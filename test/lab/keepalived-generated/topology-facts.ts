@@ -1,10 +1,10 @@
 /** Lists what the agent would do with a topology on the director lb1, in the words of keepalived-facts.ts. */
 
 import { updateQuorum } from '../../../src/agent/checks/health/quorum.ts';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
 import { formatNetmask } from '../../../src/controller/convert/ipvsadm/format-rules.ts';
 import { applySyncGroupSettings, findOtherGroupMembers } from '../../../src/model/config/sync-group.ts';
 import { getDestinationLabel } from '../../../src/model/destination-label.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/model/table/desired-table.ts';
 
 export function listTopologyFacts(config): string[] {
   const { sync, ipvs, syncGroups } = config;

@@ -7,8 +7,8 @@ import { formatListedName, ListingReader } from '../../../src/agent/kernel/ipvs-
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
 import { openFirewall } from '../../../src/agent/kernel/system-firewall.ts';
-import type { IpvsChange, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { IpvsChange, ServiceId } from '../../../src/model/table/ipvs.ts';
 import { FakeIpvs } from '../../agent/kernel/fakes/fake-ipvs.ts';
 import { buildIpvsDestination, buildIpvsService } from '../../agent/wire/ipvs-builders.ts';
 

@@ -7,8 +7,8 @@ import { createSocket } from 'node:dgram';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { openIpvs } from '../../../src/agent/kernel/netlink-ipvs.ts';
 import { loadRawio } from '../../../src/agent/kernel/rawio.ts';
-import type { DestinationId, ServiceId } from '../../../src/agent/wire/ipvs.ts';
 import type { Address } from '../../../src/model/address.ts';
+import type { DestinationId, ServiceId } from '../../../src/model/table/ipvs.ts';
 import { buildIpvsDestination } from '../../agent/wire/ipvs-builders.ts';
 
 const VIP = '10.9.9.100';

@@ -64,8 +64,9 @@ describe('a declared key', () => {
       mapping[key] = own;
       return config !== undefined && toCanonicalJson(config) !== before;
     };
-    // loadTopology applies the first two, the next two have only one value, and full.yaml implies or lacks the rest.
-    const exempt = /(^|\.)(include|per_director|ping|smtp|full_command|require_reply|external|send\.hex)$/;
+    // loadTopology applies the first four, `ping` has only one value, and full.yaml implies or lacks the rest.
+    const exempt =
+      /(^|\.)(extends|include|groups\.\*\.\w+|per_director|ping|full_command|require_reply|external|send\.hex)$/;
     // The plain keys are stored by one function, so only the others can be forgotten.
     const dropped = [...PATHS].filter(([field, paths]) => {
       const steps = paths.map((path) => path.split('.'));
@@ -91,7 +92,7 @@ describe('the table of keywords', () => {
       (path) => !known.has(path) && !covered.some((parent) => path.startsWith(`${parent}.`)),
     );
     // The settings of hosts are not in keepalived.conf, and the other two are notations.
-    expect(missing.filter((path) => !/\b(ssh|gateway)\.|\.(per_director|hex)$/.test(path))).toEqual([]);
+    expect(missing.filter((path) => !/\b(ssh|gateway|groups)\.|\.(per_director|hex)$/.test(path))).toEqual([]);
   });
 
   it('has only keywords that keepalived knows', () => {

@@ -1,6 +1,6 @@
 /** Each limit refuses with one message that states it. */
 import * as fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parseDocument, stringify } from 'yaml';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
 import { YamlOutline } from '../../../src/model/config/parser/yaml-outline.ts';
@@ -90,4 +90,18 @@ it('finds the keys and the depth in the output of the YAML library', async () =>
 
 it('stops at the first error of a long file that is not YAML', () => {
   expect(loadTopology('] ] ]\n'.repeat(50_000), 't')).toEqual({ problems: [expect.objectContaining({ line: 1 })] });
+});
+
+describe('a topology with many problems', () => {
+  const withKeys = (count, indent) =>
+    `ipvs:\n${Array.from({ length: count }, (_, at) => `${indent}key${at}: 1\n`).join('')}`;
+
+  it('gets the first 100, and a line that says that there are more', () => {
+    const { problems } = loadTopology(withKeys(5000, '  '), 't');
+    expect([problems.length, problems.at(-1).message]).toEqual([101, expect.stringContaining('more problems')]);
+  });
+
+  it('is refused before it is parsed if they are all at the top level', () => {
+    expect(loadTopology(withKeys(5000, ''), 't').problems).toMatchObject([{ line: 1001 }]);
+  });
 });

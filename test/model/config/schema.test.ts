@@ -40,6 +40,8 @@ describe('the schema and full.yaml', () => {
     // in check_defaults, and `ping` is written as a single word. `routing_key` excludes the keys for DingTalk,
     // and `conntrackd` excludes a third director.
     const names = new Set([...paths.map((steps) => steps.at(-1)), 'ping', 'routing_key', 'conntrackd']);
+    // These keys need another file.
+    for (const name of ['extends', 'rip_from', 'weight_from', 'defaults']) names.add(name);
     const last = (path = ''): string | undefined => path.split('.').at(-1);
     expect(missing.filter((key) => !names.has(last(key.paths[0]))).map((key) => key.paths)).toEqual([]);
     expect(FULL).toMatch(/^ *- ping$/m);

@@ -2,6 +2,7 @@
  * Keeps the drains that realservers have asked for. They act like an operator's drain, but each director learns of them
  * by itself, and they never change the operators' list.
  */
+
 import type { Address } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { findSchedulerObjections } from '../../../model/config/drain-policy.ts';
@@ -14,7 +15,8 @@ import { getDestinationLabel } from '../../../model/destination-label.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { memoize } from '../../../model/memoize.ts';
 import type { SelfDrainState } from '../../../model/status/agent-state.ts';
-import { findOverride, type Override } from '../../overrides/weight-override.ts';
+import { findSetWeight } from '../../../model/table/destination-weight.ts';
+import type { Override } from '../../../model/table/weight-override.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 import { type CheckState, combineStates } from '../health/check-state.ts';
 import type { CheckedDestination } from '../health/probes-from-config.ts';
@@ -179,8 +181,8 @@ export class SelfDrains {
     const { overrides, clock, listChecks } = this.#options;
     const checks = listChecks(service.name, getDestinationLabel(service, destination));
     if (!checks.every(isPassing)) return 0;
-    const override = findOverride(overrides(), destination.name, service.name, clock.wall());
-    return override?.weight ?? combineStates(checks).weight ?? destination.weight;
+    const set = findSetWeight(service, destination, { overrides: overrides(), wallMs: clock.wall() });
+    return set ?? combineStates(checks).weight ?? destination.weight;
   }
 
   #publish(): void {

@@ -9,16 +9,17 @@ import type { ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { SORRY_SERVER_NAME } from '../../../model/destination-label.ts';
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
 import { areSameRates } from '../../../model/status/traffic-rates.ts';
-import type { TableView } from '../../ipvs/table-reconciler.ts';
-import type { DesiredService } from '../../table/desired-table.ts';
-import { isReservedMark } from '../../table/failover-connection-relay.ts';
+import type { DesiredService } from '../../../model/table/desired-table.ts';
 import {
   type DestinationEntry,
   destinationKey,
   type IpvsDestination,
   type ServiceEntry,
   serviceKey,
-} from '../../wire/ipvs.ts';
+} from '../../../model/table/ipvs.ts';
+import type { TableView } from '../../ipvs/table-reconciler.ts';
+import { isReservedMark } from '../../table/failover-connection-relay.ts';
+import { toOperatorWeight, type WeightScales } from '../../table/managed-services.ts';
 
 /** The last reported state of a service and the inputs that it was built from. */
 interface CachedService {
@@ -80,9 +81,7 @@ export class TableReport {
       const kernelEntry = entry.destinations[index];
       const previous = before?.state.destinations[destinations.length];
       if (kernelEntry !== undefined)
-        destinations.push(
-          buildDestinationState(kernelEntry, names[index] ?? null, desired?.weightScale ?? 1, previous),
-        );
+        destinations.push(buildDestinationState(kernelEntry, names[index] ?? null, desired, previous));
     }
     const own = getServiceFields(entry);
     const listen = this.#listenersByMark.get(own.mark);
@@ -197,11 +196,11 @@ function getServiceFields({ service }: ServiceEntry): Omit<ServiceState, 'name' 
 function buildDestinationState(
   entry: DestinationEntry,
   name: string | null,
-  weightScale: number,
+  scales: WeightScales | undefined,
   before: DestinationState | undefined,
 ): DestinationState {
   const { address, port, forward } = entry.destination;
-  const weight = Math.ceil(entry.destination.weight / weightScale);
+  const weight = Math.ceil(toOperatorWeight(entry.destination, scales));
   const { connections, inPackets, outPackets, inBytes, outBytes } = entry.stats;
   const { active, inactive, persistent, rates } = entry;
   // Report the forwarding method "bypass" as "local". The kernel uses "bypass" when the dh or sh scheduler finds no

@@ -95,8 +95,10 @@ export class StateCollector {
     const [{ trial, undone }, bgp, commands] = [activeConfig, announcer.state, notifications.commands.states];
     const [relays, lent, resync] = [handOvers.state, temporarySysctls.all, this.#components.resync.states];
     const { load } = this.#components.loadMonitor;
+    const { shares } = this.#components.overrides;
     return {
       ...(load && { load }),
+      ...(shares.length > 0 && { shares }),
       ...(relays.length > 0 && { relays }),
       ...(Object.keys(lent).length > 0 && { lent }),
       ...(trial && { trial: reportTrial(trial, toEpochMs) }),

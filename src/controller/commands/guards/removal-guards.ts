@@ -12,10 +12,10 @@ import { toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
 import { findInUseReasons, type InUseReason } from '../../steps/take-out/hosts-in-use.ts';
 
-/** Empty unless so many services are removed that `--allow-removals` is required. */
-export function findLargeRemovals({ config, hostSnapshots }: ClusterSnapshot): readonly string[] {
+/** Empty unless so much is removed that `--allow-removals` is required. */
+export function findLargeRemovals({ config, hostSnapshots, shrunkGroups = [] }: ClusterSnapshot): readonly string[] {
   const { what, isLarge } = findRemovals(config, collectAgentStates(hostSnapshots));
-  return isLarge ? what : [];
+  return [...(isLarge ? what : []), ...shrunkGroups];
 }
 
 /**
@@ -37,7 +37,7 @@ export function requireRemovalsAllowed(
   if (removals.length <= Number(allowedCount ?? 0)) return;
   throw new Failure(
     EXIT.policy,
-    `nothing was applied, because the change would remove services that clients can use now:\n  ${removals.join('\n  ')}`,
+    `nothing was applied, because the change would remove what clients can use now:\n  ${removals.join('\n  ')}`,
     [`if this is intended, add ${optionPrefix}${removals.length}`],
   );
 }

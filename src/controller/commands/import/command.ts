@@ -7,6 +7,7 @@ import { globSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Command } from 'commander';
 import { type Address, parseAddress } from '../../../model/address.ts';
+import { findOversizedGlob, isGlob } from '../../../model/config/glob-pattern.ts';
 import { formatByteLimit, INPUT_LIMITS } from '../../../model/input-limits.ts';
 import type { DirectorAddress } from '../../convert/keepalived/import/directors-section.ts';
 import {
@@ -117,9 +118,11 @@ function readText(path: string): string {
 const include: IncludeResolver = (pattern, from) => {
   const folder = dirname(resolve(from));
   let current = pattern;
+  const oversized = findOversizedGlob(pattern);
+  if (oversized !== undefined) return oversized;
   try {
     const found = globSync(pattern, { cwd: folder }).sort();
-    if (found.length === 0 && !/[*?[{]/.test(pattern)) return 'no such file or directory';
+    if (found.length === 0 && !isGlob(pattern)) return 'no such file or directory';
     const paths = found.map((item) => resolve(folder, item)).filter((path) => !statSync(path).isDirectory());
     const irregular = paths.find((path) => !statSync(path).isFile());
     if (irregular !== undefined) return `${irregular} is not a regular file`;
@@ -145,8 +148,8 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
     const skipped = notes
       .filter(({ kind, code }) => kind === 'lost' || code === 'unknown-keyword')
       .slice(0, MAX_SKIPPED_WITH_ERROR);
-    for (const note of [...errors, ...skipped])
-      output.messages.write(`${escapeControlChars(formatImportNote(note))}\n`);
+    for (const line of limitLines([...errors, ...skipped].map(formatImportNote)))
+      output.messages.write(`${escapeControlChars(line)}\n`);
     throw new Failure(EXIT.badInput, 'nothing was imported', [
       'fix the lines listed above, or start a new topology with lvsctl init',
     ]);
@@ -156,11 +159,16 @@ function printImportResult({ topology, notes }: ImportResult, output: Output): n
   for (const [group, title] of HEADINGS) {
     const matching = notes.filter(({ kind, required }) => (required ? 'required' : kind) === group);
     if (matching.length === 0 || (group === 'harmless' && output.verbosity < 0)) continue;
-    output.note([title, ...formatImportNotes(matching).map((line) => `  ${line}`)].join('\n'));
+    output.note([title, ...limitLines(formatImportNotes(matching)).map((line) => `  ${line}`)].join('\n'));
   }
   for (const { message, path } of topology.warnings) output.warn(`${path}: ${message}`);
   const differs = notes.some(({ kind, required }) => kind === 'lost' || required);
   return toExitCode([differs ? 'differences' : 'done']);
+}
+
+function limitLines(lines: readonly string[]): readonly string[] {
+  const { problems } = INPUT_LIMITS;
+  return lines.length <= problems ? lines : [...lines.slice(0, problems), `… and more; --json lists them`];
 }
 
 const HEADINGS: readonly (readonly [ImportNote['kind'] | 'required', string])[] = [

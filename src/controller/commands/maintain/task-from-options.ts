@@ -14,7 +14,8 @@ import {
 } from '../../jobs/maintain/run-local-command.ts';
 import { createCommandQuestion, createCommandUndo, createCommandWork } from '../../jobs/maintain/run-shell-command.ts';
 import type { ClusterOptions, LoadedCluster } from '../../load/load-cluster.ts';
-import { getTopologyPath, reportInvalidFile } from '../../load/load-topology.ts';
+import { getTopologyPath } from '../../load/load-topology.ts';
+import { reportInvalidFile } from '../../load/report-problems.ts';
 import { refuseUnusable } from '../../load/unusable-hosts.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';

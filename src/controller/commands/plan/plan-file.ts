@@ -13,10 +13,10 @@ import {
 } from '../../judge/plan/saved-plan.ts';
 import { listInventorySources, toAbsoluteSource } from '../../load/inventory-options.ts';
 import { type LoadedCluster, sha256Hex } from '../../load/load-cluster.ts';
-import { describeFileError, getTopologyPath } from '../../load/load-topology.ts';
+import { getTopologyPath } from '../../load/load-topology.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
-import { readTextFile } from '../../read-text-file.ts';
+import { describeFileError, readTextFile } from '../../read-text-file.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import type { SelectionOptions } from '../context/shared-options.ts';
 

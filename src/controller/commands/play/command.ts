@@ -3,7 +3,7 @@
 import { Command } from 'commander';
 import { createOperatorConnect } from '../../load/host-connections.ts';
 import type { ClusterOptions } from '../../load/load-cluster.ts';
-import { reportInvalidFile } from '../../load/load-topology.ts';
+import { reportInvalidFile } from '../../load/report-problems.ts';
 import { EXIT, exitCodeToOutcome, type Outcome, toExitCode } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput, type Output } from '../../output/output.ts';

@@ -2,7 +2,7 @@
 
 import { suggestName } from '../../../model/config/suggest-name.ts';
 import { type Groups, matchHosts } from '../../inventory/host-pattern.ts';
-import { reportInvalidFile } from '../../load/load-topology.ts';
+import { reportInvalidFile } from '../../load/report-problems.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import type { Output } from '../../output/output.ts';

@@ -3,24 +3,26 @@
 import { Command, Option } from 'commander';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { formatWeightReason } from '../../../model/status/drain.ts';
-import type { ClusterOptions } from '../../load/load-cluster.ts';
+import { type ClusterOptions, openCluster } from '../../load/load-cluster.ts';
 import { EXIT } from '../../output/exit-code.ts';
 import { Failure } from '../../output/expected-error.ts';
 import { createOutput } from '../../output/output.ts';
 import { computeEndTime } from '../../reach/director-broadcast.ts';
-import { resetWeights, setWeights, type WeightResult } from '../../steps/drain/set-weights.ts';
+import { resetWeights, setShares, setWeights, type WeightResult } from '../../steps/drain/set-weights.ts';
+import { findShiftObjections } from '../../steps/drain/share-plan.ts';
 import {
   findSchedulerWarnings,
   findWeightChangeObjections,
   selectResetTargets,
 } from '../../steps/drain/weight-plan.ts';
-import { type DirectorSession, withDirectors } from '../context/director-session.ts';
+import { type DirectorSession, withDirectorAgents, withDirectors } from '../context/director-session.ts';
 import { getOperatorId } from '../context/operator-identity-and-prompt.ts';
 import { collectRepeated } from '../context/shared-options.ts';
 import { parseTimedChange, type TimedChange, type TimedChangeOptions } from '../context/timed-change-options.ts';
 import { createYesOption } from '../context/yes-option.ts';
 import { printWeightChange } from './render.ts';
 import { requireUndrained } from './require-undrained.ts';
+import { planResets, printShares, shiftShares } from './shift-shares.ts';
 
 interface WeightOptions extends ClusterOptions, TimedChangeOptions {
   readonly service?: string[];
@@ -36,6 +38,9 @@ RS is a realserver, a group, or a pattern such as 'web*'. The weight is a whole 
 the weight from the topology on every director, and survives \`lvsctl apply\`, agent restarts, reboots and failovers.
 Existing connections continue. A realserver that fails its health checks still gets no traffic.
 
+A percentage sets the share of one group in the key \`shares\`. The other groups divide the rest in their present ratio.
+--reset with such a group also returns to the shares in the topology.
+
 Without --force, the change is refused if a service would lose its quorum, or if its scheduler would reject clients at
 weight 0. The weight of a drained realserver cannot be set, and --reset does not end a drain. weight takes no lock.
 
@@ -43,6 +48,7 @@ Examples:
   lvsctl weight web1 5                     set the weight in all services of web1
   lvsctl weight web1 1 --service http --for 1h --reason canary
   lvsctl weight web1 web2 0                send no new connections to web1 and web2
+  lvsctl weight green 10%                  send a tenth of the new connections to the group green
   lvsctl weight web1 --reset               return to the weight in the topology
 
 Exit codes:
@@ -55,8 +61,8 @@ Exit codes:
 
 export function weightCommand(): Command {
   return new Command('weight')
-    .description('Overrides the weight of realservers on every director, until you reset it.')
-    .usage('[options] <rs...> <weight>|--reset')
+    .description('Overrides the weight of realservers, or the share of a group, until you reset it.')
+    .usage('[options] <rs...> <weight>|<share>%|--reset')
     .argument('<rs...>', 'the realservers (names, groups, or patterns), followed by the new weight')
     .option(
       '--service <name>',
@@ -76,6 +82,7 @@ export function weightCommand(): Command {
 
 async function run(words: readonly string[], options: WeightOptions): Promise<number> {
   const output = createOutput(options);
+  if (!options.reset && words.at(-1)?.endsWith('%')) return await runShift(words, options);
   const weight = options.reset ? null : requireWeight(words);
   const names = weight === null ? words : words.slice(0, -1);
   const change = parseTimedChange(options);
@@ -83,17 +90,43 @@ async function run(words: readonly string[], options: WeightOptions): Promise<nu
   return await withDirectors(options, request, async (session) => {
     const { config, subjects, states, absent } = session;
     if (weight !== null) requireUndrained(states, subjects);
-    const objections = findWeightChangeObjections(config, states, subjects, weight);
+    const resets = weight === null ? planResets(states, { groups: names, services: request.services }) : [];
+    const objections = [
+      ...findWeightChangeObjections(config, states, subjects, weight),
+      ...findShiftObjections(config, states, resets),
+    ];
     if (objections.length > 0 && !options.force)
       throw new Failure(EXIT.policy, `no weight was changed: ${objections.join('; ')}`, [
         'use --force to change the weight anyway',
       ]);
     const until = computeEndTime(states, change.forMs);
+    const shifted = resets.length === 0 ? undefined : await setShares(session.agents, resets, null);
     const result = await execute(session, weight, change, until);
-    const failures = [...absent, ...result.failures];
+    const failures = [...absent, ...(shifted?.failures.length ? shifted : result).failures];
+    const shares = shifted && printShares(output, resets, shifted);
     const warnings = [...objections, ...findSchedulerWarnings(config, subjects, weight ?? 0), ...result.warnings];
-    return printWeightChange(output, session, { weight, until }, { ...result, failures, warnings });
+    return printWeightChange(output, session, { weight, until, shares }, { ...result, failures, warnings });
   });
+}
+
+async function runShift(words: readonly string[], options: WeightOptions): Promise<number> {
+  const [group = '', text = ''] = words;
+  const percent = Number(/^(\d{1,3})%$/.exec(text)?.[1]);
+  if (words.length !== 2 || !(percent <= 100))
+    throw new Failure(EXIT.badInput, 'expected one group and a whole percentage from 0% to 100%', [
+      'example: lvsctl weight green 10%',
+    ]);
+  const request = {
+    ...parseTimedChange(options),
+    group,
+    percent,
+    services: options.service ?? null,
+    isForced: options.force ?? false,
+  };
+  const cluster = await openCluster(options, { needsSecrets: false });
+  return await withDirectorAgents(cluster, { verb: 'shift the traffic', ctl: null }, (directors) =>
+    shiftShares(directors, request, createOutput(options)),
+  );
 }
 
 function execute(

@@ -4,6 +4,7 @@ import { abbreviateNames } from '../../../model/repeated-lines.ts';
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { countConnections, formatUtcTime, isManualWeight } from '../../../model/status/drain.ts';
 import { explainWaiting } from '../../../model/status/roles-and-standbys.ts';
+import type { ShareState } from '../../../model/status/shares.ts';
 import { finishCommand } from '../../output/command-result.ts';
 import type { ExitCode } from '../../output/exit-code.ts';
 import type { Output } from '../../output/output.ts';
@@ -17,12 +18,14 @@ interface WeightChange {
   /** null stands for a reset. */
   readonly weight: number | null;
   readonly until: number | null;
+  /** The shares that a reset has restored. */
+  readonly shares?: readonly ShareState[] | undefined;
 }
 
 export function printWeightChange(
   output: Output,
   { config, subjects, states }: DirectorSession,
-  change: WeightChange,
+  { shares, ...change }: WeightChange,
   { confirmed, failures, warnings: earlier }: WeightResult,
 ): ExitCode {
   const changed = confirmed.length === 0 ? [] : subjects;
@@ -33,10 +36,14 @@ export function printWeightChange(
     hadOverride: listOverrides(states, target).some(isManualWeight),
     weights: Object.fromEntries(target.services.map((name) => [name, readWeight(confirmed, target.realserver, name)])),
   }));
-  const warnings = [...earlier, ...changed.flatMap((target) => explainZeroWeights(confirmed, target, change))];
+  const warnings = [
+    ...earlier,
+    ...(shares ? [] : changed).flatMap((target) => explainZeroWeights(confirmed, target, change)),
+  ];
   for (const warning of warnings) output.warn(warning);
   const scope = formatPartialScope(confirmed, failures) ?? '';
   for (const { realserver, services, weight, until, hadOverride, weights } of realservers) {
+    if (shares !== undefined && !hadOverride) continue;
     const end = until === null ? 'until you reset it' : `until ${formatUtcTime(until)} UTC`;
     const now = Object.entries(weights).map(([service, value]) => `weight ${value} in ${service}`);
     output.text(
@@ -50,6 +57,7 @@ export function printWeightChange(
     schema: 1,
     cluster: config.cluster,
     realservers,
+    shares,
     directors,
     warnings,
   });

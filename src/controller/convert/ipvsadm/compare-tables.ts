@@ -33,7 +33,7 @@ export interface TableDifference {
 export function compareIpvsTables(table: IpvsTable, config: Pick<Config, 'services'>): TableDifference[] {
   const wanted = new Map(
     config.services.flatMap((service) =>
-      parseIpvsadmRules('', formatIpvsadmRules({ services: [service] })).services.map(
+      parseIpvsadmRules('', formatIpvsadmRules({ services: [{ ...service, sorry: null }] })).services.map(
         (rule) => [formatListener(rule.listener), { rule, service }] as const,
       ),
     ),

@@ -1,5 +1,6 @@
 /** Parses IPVS rules in the format of `ipvsadm -Sn` and `ipvsadm -R` (ipvsadm(8)). */
 import { type Address, formatEndpoint, parseAddress } from '../../../model/address.ts';
+import { INPUT_LIMITS } from '../../../model/input-limits.ts';
 import type { Origin } from '../editable-yaml-tree.ts';
 
 export type IpvsListener =
@@ -63,6 +64,7 @@ export function parseIpvsadmRules(file: string, text: string): ParsedRules {
   const services: ServiceTable = new Map();
   const errors: ParsedRules['errors'][number][] = [];
   for (const { line, rule } of splitRules(text)) {
+    if (errors.length > INPUT_LIMITS.problems) break;
     const at = { file, line };
     try {
       applyRule(services, parseOptions(rule), at);

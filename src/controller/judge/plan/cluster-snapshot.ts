@@ -15,17 +15,21 @@ import { chooseExchangeKey } from './choose-peer-sync-key.ts';
 import { findPins } from './incompatible-vrrp.ts';
 import { type ClusterContext, chooseGeneration } from './plan.ts';
 import { type ClusterPast, planRemovedHosts } from './removed-hosts-plan.ts';
+import { findShrunkGroups } from './service-removals.ts';
 
 export interface ClusterSnapshot {
   /** The configuration that the snapshot was built for. */
   readonly config: Config;
   readonly hostSnapshots: readonly HostSnapshot[];
   readonly shared: ClusterContext;
+  /** Describes the groups from the inventory that lose many realservers. */
+  readonly shrunkGroups?: readonly string[];
 }
 
 export type SnapshotInputs = Pick<ClusterContext, 'digest' | 'releases'> & {
   readonly nowSeconds: number;
   readonly past?: ClusterPast;
+  readonly inventoryGroups?: readonly string[];
 };
 
 export function collectAgentStates(readings: readonly HostSnapshot[]): AgentState[] {
@@ -66,7 +70,7 @@ export function buildClusterSnapshot(
   topology: Config,
   keepalived: readonly string[],
   read: readonly HostSnapshot[],
-  { digest, releases, nowSeconds, past }: SnapshotInputs,
+  { digest, releases, nowSeconds, past, inventoryGroups = [] }: SnapshotInputs,
 ): ClusterSnapshot {
   const config = buildMixedConfig(topology, keepalived);
   const running = past?.running ?? [];
@@ -103,7 +107,12 @@ export function buildClusterSnapshot(
     ),
     ...(past === undefined ? {} : { removed: planRemovedHosts(topology, readings, identity, past) }),
   };
-  return { config: topology, hostSnapshots: readings, shared };
+  return {
+    config: topology,
+    hostSnapshots: readings,
+    shared,
+    shrunkGroups: findShrunkGroups(inventoryGroups, topology, running),
+  };
 }
 
 function listDirectorNames({ directors }: Config): string[] {

@@ -7,6 +7,8 @@ import { formatDestinationLabel, getDestinationLabel, SORRY_SERVER_NAME } from '
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState, CheckState, PolicyState, ServiceState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
+import { describeShares } from '../../../model/status/share-notes.ts';
+import type { ShareState } from '../../../model/status/shares.ts';
 
 /** The number of failing realservers whose cause a message quotes. */
 const MAX_QUOTED_CAUSES = 3;
@@ -31,6 +33,7 @@ export function verifyServices(config: Config, director: string, state: AgentSta
     ...(hasTable ? verifyTable(director, state) : []),
     ...config.services.flatMap((service) => verifyKeys(director, service, state)),
     ...services,
+    ...(state.shares ?? []).flatMap(verifyShares),
     ...unlisted.map((check) => describeFailingCheck(director, check)),
   ];
 }
@@ -42,11 +45,20 @@ export function verifyTable(director: string, { ipvs: { inSync, error } }: Agent
     : [createFinding('state.table_not_programmed', { director }, message, [formatJournalHint(director)])];
 }
 
-/** An older agent treats a standby as a normal realserver, and a role check as an ordinary one, and uses all writers. */
+/** A shift outlasts `apply`, so an edit of `shares` would seem to have no effect. */
+function verifyShares(shares: ShareState): Finding[] {
+  const shifted = shares.groups.find(({ percent, configured }) => percent !== configured);
+  if (shifted === undefined) return [];
+  const hint = `to use the shares of the topology, run lvsctl weight ${shifted.name} --reset --service ${shares.service}`;
+  return [createFinding('state.shares_shifted', { service: shares.service }, describeShares(shares), [hint])];
+}
+
+/** An older agent treats a standby as a normal realserver, and a role check as an ordinary one, and uses all writers and groups. */
 function verifyKeys(director: string, service: ServiceConfig, state: AgentState): Finding[] {
   const keys = [
     ...(hasCapability(state, 'roles_and_standbys') ? [] : listRoleAndStandbyKeys(service)),
     ...(service.oneWriter && !hasCapability(state, 'one_writer') ? ['one_writer: true'] : []),
+    ...(service.shares && !hasCapability(state, 'shares') ? ['shares'] : []),
   ];
   if (keys.length === 0) return [];
   const message = `lvs-agent ${state.version} on ${director} does not know \`${keys.join('` and `')}\` of service ${service.name}`;

@@ -2,6 +2,7 @@
  * Finds the changed health checks that cannot be verified, because the realservers failed before the change too. A wrong
  * check would keep the service down after they have recovered. Does no I/O.
  */
+
 import { toCanonicalJson } from '../../../model/config/canonical-json.ts';
 import { findPreviousService } from '../../../model/config/find-service.ts';
 import { selectDirectorConfig } from '../../../model/config/per-director.ts';
@@ -10,6 +11,7 @@ import { formatDestinationLabel, getDestinationLabel } from '../../../model/dest
 import { createFinding, type Finding } from '../../../model/finding.ts';
 import type { AgentState, CheckState } from '../../../model/status/agent-state.ts';
 import { findReadState } from '../../../model/status/director-view.ts';
+import { findShareGroup } from '../../../model/status/share-notes.ts';
 import type { Baseline, UpdatedDirector } from './regressions.ts';
 import { listServiceChecks } from './service-lookup.ts';
 
@@ -46,7 +48,9 @@ export function findUnprovenChecks(baseline: Baseline, update: UpdatedDirector):
 function listMemberChecks(state: AgentState, service: ServiceConfig): CheckState[][] {
   const checks = Map.groupBy(listServiceChecks(state, service.name), formatDestinationLabel);
   return service.realservers
-    .filter(({ standby, weight }) => !standby && weight > 0)
+    .filter(
+      ({ name, standby, weight }) => !standby && weight > 0 && findShareGroup(state, service.name, name)?.percent !== 0,
+    )
     .map((own) => checks.get(getDestinationLabel(service, own)) ?? []);
 }
 

@@ -12,7 +12,7 @@ import { lacksTrackedRole } from '../../../model/status/vrrp-tracker-status.ts';
 import { findUnknownMasters } from './unknown-masters.ts';
 
 export const ALLOW_VRRP_HINT =
-  'allow VRRP (IP protocol 112, or 51 with AH) between the directors, in their firewalls and in the network';
+  'allow VRRP (IP protocol 112, or 51 with AH) between the directors, in their firewalls and in the network; a cloud firewall without a rule for this protocol must not filter that path';
 
 /** One director's report of the instance, in any role. */
 type Member = Master;

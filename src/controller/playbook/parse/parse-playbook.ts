@@ -3,6 +3,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import type { Problem } from '../../../model/config/validation-problem.ts';
+import { hasTooManyErrors } from '../../../model/config/validation-problem.ts';
 import { isEmptyPattern } from '../../inventory/host-pattern.ts';
 import { parseBatchSize } from '../../steps/run/batch-size.ts';
 import type { Play, Playbook, Prompt, Variables, VarsFile } from '../definition/playbook.ts';
@@ -58,6 +59,7 @@ function parsePlays(source: SourceFile, raw: Raw, tags: readonly string[]): Play
     return [];
   }
   return raw.items.flatMap((item): Play[] => {
+    if (hasTooManyErrors(source.findings)) return [];
     if (item.kind !== 'map') {
       reportError(source, item, `${describeNode(item)} is not a valid play`, 'a mapping with hosts and tasks');
       return [];

@@ -2,6 +2,7 @@
 
 import { describeNode, type Raw, type RawMap } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
+import { hasTooManyErrors } from '../../../model/config/validation-problem.ts';
 import { describeLimit } from '../../../model/input-limits.ts';
 import {
   CONNECTION_TYPES,
@@ -33,6 +34,7 @@ export function parseItems(source: SourceFile, raw: Raw | undefined, inherited: 
     return [];
   }
   return raw.items.flatMap((item): PlayItem[] => {
+    if (hasTooManyErrors(source.findings)) return [];
     const { tasks, taskNesting } = PLAYBOOK_LIMITS;
     source.context.tasks += 1;
     if (source.context.tasks === tasks + 1)

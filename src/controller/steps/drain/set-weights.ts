@@ -1,4 +1,5 @@
-/** Sets and resets weight overrides on all directors in parallel, and confirms them in every IPVS table. */
+/** Sets and resets weight overrides and shares on all directors in parallel, and confirms them in every IPVS table. */
+
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
 import { countConnections } from '../../../model/status/drain.ts';
@@ -6,6 +7,7 @@ import type { DirectorAgent } from '../../reach/director-agent.ts';
 import { DirectorBroadcast, type DirectorFailure } from '../../reach/director-broadcast.ts';
 import { SYSTEM_POLL_CLOCK } from '../../reach/poll-clock.ts';
 import type { DrainTarget } from './drain-plan.ts';
+import type { Shift } from './share-plan.ts';
 import { listOverrides } from './weight-plan.ts';
 
 export interface WeightSetting {
@@ -73,6 +75,30 @@ export async function resetWeights(
       .filter((target) => listOverrides([state], target).some(({ service }) => service !== null))
       .map(({ realserver }) => `${realserver} still has a weight override`),
   );
+}
+
+/**
+ * Failures of directors are returned, not thrown.
+ * @param setting - null returns to the shares of the topology
+ */
+export async function setShares(
+  agents: ReadonlyMap<string, DirectorAgent>,
+  shifts: readonly Shift[],
+  setting: Omit<WeightSetting, 'weight'> | null,
+): Promise<WeightResult> {
+  const broadcast = new DirectorBroadcast(agents, SYSTEM_POLL_CLOCK);
+  await broadcast.send(
+    '/v1/shares',
+    shifts.map((shift) => ({ ...shift, ...(setting ?? { shares: null, owner: '' }) })),
+  );
+  return await confirm(broadcast, (state) => {
+    if (setting?.until != null && setting.until <= state.at) return [];
+    return shifts.flatMap(({ service, shares }) => {
+      const groups = state.shares?.find((own) => own.service === service)?.groups ?? [];
+      const other = groups.find(({ name, percent }) => percent !== shares[name]);
+      return other === undefined ? [] : `${other.name} still has ${other.percent}% in ${service}`;
+    });
+  });
 }
 
 async function confirm(

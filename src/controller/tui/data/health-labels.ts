@@ -17,6 +17,7 @@ import {
   type WriterReport,
 } from '../../../model/status/roles-and-standbys.ts';
 import { findSelfDrain } from '../../../model/status/self-drains.ts';
+import { findShareGroup } from '../../../model/status/share-notes.ts';
 import type { Symbols, Tone } from '../layout/theme.ts';
 
 const KEY_SEPARATOR = '\u0000';
@@ -64,6 +65,8 @@ export function getRealserverHealth(
   const checks = findChecks(state, service, realserver, port);
   const absence = describeAbsence(state, service, realserver, checks, symbols);
   if (absence !== undefined) return absence;
+  if (findShareGroup(state, service, realserver)?.percent === 0)
+    return { word: `${symbols.backup} share 0%`, tone: 'plain', waits: true };
   if (isSuspect(state, service, realserver, port)) return { word: `${symbols.unknown} suspect`, tone: 'attention' };
   if (lacksRole(checks)) return { word: `${symbols.backup} no role`, tone: 'plain', waits: true };
   const turn =

@@ -1,7 +1,9 @@
 /** The panel that compares each realserver's share of the traffic with its share of the weight. Does no I/O. */
+
 import { formatEndpoint } from '../../../model/address.ts';
 import type { DestinationState, ServiceState } from '../../../model/status/agent-state.ts';
-import type { DestinationRow, TableRow } from '../data/ipvs-rows.ts';
+import { findShareGroup } from '../../../model/status/share-notes.ts';
+import type { DestinationRow, DirectorService, TableRow } from '../data/ipvs-rows.ts';
 import { renderMeter } from '../layout/charts.ts';
 import { type Panel, renderSegments } from '../layout/panel.ts';
 import { fitToWidth, getTextWidth, toSafeLine } from '../layout/text-width.ts';
@@ -48,11 +50,12 @@ function renderRows(rows: readonly TableRow[], context: PanelContext): string[] 
 function renderShare(row: DestinationRow, labelWidth: number, { area, theme, selected }: PanelContext): string {
   const { symbols, paint } = theme;
   const { service, isStale } = row.shown;
+  const weigh = createWeigher(row.shown);
   const value = isStale ? null : getTrafficShare(service, row.destination);
-  const target = isStale ? null : (getShare(service, row.destination, ({ weight }) => weight) ?? 0);
+  const target = isStale ? null : (getShare(service, row.destination, weigh) ?? 0);
   const { word, tone } = getRowHealth(row, symbols);
   const meter = renderMeter(
-    { value, target, scale: getScale(service), tone: tone === 'dim' ? 'plain' : tone },
+    { value, target, scale: getScale(service, weigh), tone: tone === 'dim' ? 'plain' : tone },
     area.width - labelWidth - FIGURES_WIDTH - 3,
     theme,
   );
@@ -66,6 +69,18 @@ function renderShare(row: DestinationRow, labelWidth: number, { area, theme, sel
     format(value),
     paint('dim', `of ${format(target)}`),
   ].join(' ');
+}
+
+/** With `shares`, a weight counts only within its group. */
+function createWeigher({ director: { state }, service }: DirectorService): (destination: DestinationState) => number {
+  if (!state?.shares?.some((own) => own.service === service.name)) return ({ weight }) => weight;
+  const findGroup = ({ name }: DestinationState) => findShareGroup(state, service.name, name);
+  const groups = [...Map.groupBy(service.destinations, findGroup)];
+  const totals = new Map(
+    groups.map(([group, members]) => [group, members.reduce((sum, { weight }) => sum + weight, 0)]),
+  );
+  if (totals.get(undefined)) return ({ weight }) => weight;
+  return (own) => own.weight && (own.weight * (findGroup(own)?.percent ?? 0)) / (totals.get(findGroup(own)) ?? 1);
 }
 
 function getLabel({ destination, shown }: DestinationRow): string {
@@ -95,13 +110,13 @@ function getTrafficShare(service: ServiceState, destination: DestinationState): 
 }
 
 /** Returns the share that fills a bar. With many realservers, a scale of 100 % would make all bars too short. */
-function getScale(service: ServiceState): number {
+function getScale(service: ServiceState, weigh: (destination: DestinationState) => number): number {
   const findLargest = (measure: (destination: DestinationState) => number): number => {
     const values = service.destinations.map(measure);
     return Math.max(...values) / values.reduce((sum, value) => sum + value, 0) || 0;
   };
   const traffic = findLargest(({ rates }) => rates?.connections ?? 0) || findLargest(({ active }) => active);
-  return Math.min(1, Math.max(2 * findLargest(({ weight }) => weight), traffic)) || 1;
+  return Math.min(1, Math.max(2 * findLargest(weigh), traffic)) || 1;
 }
 
 /** Returns null if the total is 0. */

@@ -1,7 +1,11 @@
 /** Defines what the file of a kind of check provides. */
 
 import type * as z from 'zod/mini';
+import { alternatives } from '../parser/combinators.ts';
+import { port } from '../parser/network-values.ts';
 import { type Keys, parsedBy, type RecordParser, record, type Stored } from '../parser/record.ts';
+import { onlyTrue, scalar } from '../parser/scalars.ts';
+import { readBoolean, readInteger } from '../parser/spellings.ts';
 import { type CheckTarget, sharedCheckKeys } from './shared-keys.ts';
 
 export type CheckProblem = readonly [message: string, expected: string];
@@ -40,3 +44,12 @@ export function listTargetKeys({ address, port, from, mark }: CheckTarget, keys:
   );
   return set.map(([key]) => `\`${key}\``).join(', ');
 }
+
+/** The argument of a kind of check that needs no other. */
+export const portOrTrue = alternatives<number | true>("a port, or true for the realserver's port", {
+  scalar: scalar<number | true>(
+    'a port from 1 to 65535, or true',
+    { anyOf: [port.json, onlyTrue.json] },
+    (raw) => readBoolean(raw) || readInteger(raw, 1, 65535),
+  ),
+});

@@ -2,14 +2,13 @@
 
 import { optional, required } from '../parser/keys.ts';
 import { hostName } from '../parser/network-values.ts';
-import { onlyTrue } from '../parser/scalars.ts';
-import { checkRecord, defineCheck } from './check-kind.ts';
+import { checkRecord, defineCheck, portOrTrue } from './check-kind.ts';
 
 export const smtpCheck = defineCheck({
   keys: checkRecord('an smtp check', {
     smtp: required(
-      onlyTrue,
-      'SMTP check: the server must greet with 220, and reply 250 to HELO and 221 to QUIT.',
+      portOrTrue,
+      'SMTP check: the server must greet with 220, and reply 250 to HELO and 221 to QUIT. The value is a port, or `true` for the port of the service.',
       'true',
     ),
     helo: optional(

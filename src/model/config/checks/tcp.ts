@@ -4,23 +4,15 @@ import * as z from 'zod/mini';
 import { type Infer, literalSecret } from '../field-schemas.ts';
 import { alternatives, mapped, strictList, type ValueParser, withSchema } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
-import { port } from '../parser/network-values.ts';
 import { derivePlainKeys, type RecordParser, record, withLogic } from '../parser/record.ts';
-import { flag, onlyTrue, scalar } from '../parser/scalars.ts';
+import { flag } from '../parser/scalars.ts';
 import { secret } from '../parser/secrets-and-commands.ts';
-import { readBoolean, readInteger } from '../parser/spellings.ts';
 import { createNodeError, type Raw } from '../parser/yaml-node-tree.ts';
 import { isSecretReference, type SecretSource } from '../secret-source.ts';
 import type { RawProblem } from '../validation-problem.ts';
-import { checkRecord, defineCheck } from './check-kind.ts';
+import { checkRecord, defineCheck, portOrTrue } from './check-kind.ts';
 import { hex, hexSchema, payload, selectByNotation } from './payload.ts';
 import { tlsKeys, tlsOptions } from './tls.ts';
-
-const portOrTrue = scalar<number | true>(
-  'a port from 1 to 65535, or true',
-  { anyOf: [port.json, onlyTrue.json] },
-  (raw) => readBoolean(raw) || readInteger(raw, 1, 65535),
-);
 
 const bytesSchema = z.union([z.string(), z.object({ hex: hexSchema })], 'text or bytes in hexadecimal digits');
 /** Text, which is encoded as UTF-8, or bytes in hexadecimal digits. */
@@ -58,7 +50,7 @@ const toList = (part: SendPart): readonly SendPart[] => [part];
 
 const fields = {
   tcp: required(
-    alternatives<number | true>("a port, or true for the realserver's port", { scalar: portOrTrue }),
+    portOrTrue,
     'TCP check: connects to this port. If the value is `true`, the check uses the port on which the realserver receives the traffic of this service.',
     '80',
   ),

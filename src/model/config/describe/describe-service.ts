@@ -11,7 +11,7 @@ import type { DestinationConfig, ServiceConfig, SorryConfig } from '../virtual-s
 
 export function describeService(config: ServiceConfig): object {
   const { listen, mark, mode, tunnel, scheduler, schedulerPort, schedulerFallback, realservers, ...others } = config;
-  const { failOpenShare, sorry, externalMark, ftpPorts, oneWriter, ...rest } = others;
+  const { failOpenShare, sorry, externalMark, ftpPorts, oneWriter, shares, ...rest } = others;
   const common = findCommonChecks(realservers);
   return {
     listen: listen.length === 0 ? null : listen.map(describeListener),
@@ -24,6 +24,7 @@ export function describeService(config: ServiceConfig): object {
         ? { name: scheduler, flags: schedulerPort ? ['port'] : [], fallback: schedulerFallback }
         : scheduler,
     realservers: realservers.map((destination) => describeDestination(destination, common.length)),
+    shares: shares && Object.fromEntries(Object.entries(shares).map(([group, percent]) => [group, `${percent}%`])),
     checks: common.map(describeCheckKeys),
     ...service.describe(rest),
     oneWriter: oneWriter ?? false,
@@ -58,6 +59,7 @@ function describeDestination(destination: DestinationConfig, commonChecks: numbe
     ...realserverEntry.describe(rest),
     checks: checks.slice(commonChecks).map(describeCheckKeys),
     address: null,
+    shareGroup: null,
   };
 }
 

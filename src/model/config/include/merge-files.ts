@@ -1,8 +1,9 @@
-/** Merges the YAML trees of a topology's files. Nothing is overridden, so no file can change another one's entries. */
+/** Merges the YAML trees of a topology's files. Only `extends` lets a file change the entries of another one. */
 
 import { createNodeError, type Raw, type RawMap } from '../parser/yaml-node-tree.ts';
 import { EXTENSION_KEY } from '../schema/include.ts';
-import type { RawProblem } from '../validation-problem.ts';
+import { suggestName } from '../suggest-name.ts';
+import { hasTooManyErrors, type RawProblem } from '../validation-problem.ts';
 
 /** The sections whose keys are names that the user chooses. Each file may add entries to them. */
 const NAMED_SECTIONS = ['directors', 'realservers', 'groups', 'scripts', 'vrrp', 'sync_groups', 'dns', 'services'];
@@ -39,7 +40,7 @@ export function mergeTopologyFiles(
     return first;
   };
   const sections = Map.groupBy(
-    roots.flatMap(({ entries }) => [...entries].filter(([key]) => key !== 'include')),
+    roots.flatMap(({ entries }) => [...entries].filter(([key]) => key !== 'include' && key !== 'extends')),
     ([key]) => key,
   );
   const entries = new Map<string, Raw>();
@@ -58,4 +59,23 @@ function mergeEntries(first: Raw, parts: readonly Raw[], reportDuplicate: (first
     else reportDuplicate(earlier, entry);
   }
   return { ...first, kind: 'map', entries };
+}
+
+/**
+ * Returns `base` with the values of `own`, as in a JSON merge patch (RFC 7396). A merged mapping keeps its position in
+ * `base`. A key without a value removes nothing, because that is what remains if its entries are commented out.
+ */
+export function overrideValues(base: RawMap, own: RawMap, findings: RawProblem[]): RawMap {
+  const entries = new Map(base.entries);
+  for (const [key, value] of own.entries) {
+    const before = base.entries.get(key);
+    if (value.kind === 'map' && before?.kind === 'map') entries.set(key, overrideValues(before, value, findings));
+    else if (value.kind !== 'scalar' || value.value !== null || value.source === '') entries.set(key, value);
+    else if (!entries.delete(key) && !hasTooManyErrors(findings)) {
+      const at = { ...value, position: value.keyPosition ?? value.position };
+      const message = `cannot remove '${key}', because the extended topology does not have it`;
+      findings.push(createNodeError(at, message, null, suggestName(key, base.entries.keys())));
+    }
+  }
+  return { ...base, entries };
 }

@@ -1,15 +1,22 @@
-/** Parses a topology and the files that it includes into one YAML tree. The caller supplies the access to files. */
+/** Parses a topology, with the files that it extends and includes, into one YAML tree. The caller reads the files. */
 
 import { describeLimit, formatByteLimit, INPUT_LIMITS } from '../../input-limits.ts';
 import { getParentFolder, resolveFilePath } from '../file-path.ts';
+import { findOversizedGlob, isGlob } from '../glob-pattern.ts';
 import { parseYamlDocument } from '../parser/yaml-document.ts';
 import { createNodeError, type Raw, type RawMap } from '../parser/yaml-node-tree.ts';
 import { YamlSizeGuard } from '../parser/yaml-size.ts';
-import { includePattern } from '../schema/include.ts';
+import { extendedPath, includePattern } from '../schema/include.ts';
 import { warnOfPastedCharacters } from '../text/pasted-characters.ts';
 import { TopologyOutline } from '../topology-outline.ts';
-import { createErrorAt, findPosition, type Position, type RawProblem } from '../validation-problem.ts';
-import { mergeTopologyFiles, omitExtensionKeys } from './merge-files.ts';
+import {
+  createErrorAt,
+  findPosition,
+  hasTooManyErrors,
+  type Position,
+  type RawProblem,
+} from '../validation-problem.ts';
+import { mergeTopologyFiles, omitExtensionKeys, overrideValues } from './merge-files.ts';
 
 export interface FileProblem {
   readonly message: string;
@@ -27,10 +34,12 @@ export interface IncludedFiles {
 }
 
 export interface TopologyTree {
-  /** The merged tree without `include` and `x-` keys, or null if the files have errors. */
+  /** The merged tree without `extends`, `include` and `x-` keys, or null if the files have errors. */
   readonly root: Raw | null;
   readonly findings: readonly RawProblem[];
-  readonly hasIncludes: boolean;
+  readonly hasOtherFiles: boolean;
+  /** The names of the files that the main file extends, directly or through others. */
+  readonly extendedFiles: readonly string[];
 }
 
 interface TopologyFile {
@@ -52,7 +61,7 @@ class TreeReader {
   readonly #guard = new YamlSizeGuard();
   readonly #outline = new TopologyOutline();
   readonly #findings: RawProblem[] = [];
-  readonly #roots: RawMap[] = [];
+  readonly #extendedFiles: string[] = [];
   /** The identities of the files that were read. A file that two patterns match is included once. */
   readonly #seen = new Set<string>();
   #length = 0;
@@ -66,11 +75,29 @@ class TreeReader {
   read(text: string): TopologyTree {
     const main = { path: '', name: undefined, text };
     const root = this.#measure(main) ? this.#parse(main) : null;
-    const hasIncludes = root?.kind === 'map' && root.entries.has('include');
-    if (root?.kind === 'map') this.#add(root, main, []);
-    const merged = root?.kind === 'map' ? mergeTopologyFiles(root, this.#roots, this.#name, this.#findings) : root;
-    const hasErrors = this.#findings.some(({ severity }) => severity === 'error');
-    return { root: hasErrors ? null : merged, findings: this.#findings, hasIncludes };
+    const hasOtherFiles = root?.kind === 'map' && (root.entries.has('include') || root.entries.has('extends'));
+    const merged = root?.kind === 'map' ? this.#combine(root, [main]) : root;
+    const findings = this.#findings;
+    const hasErrors = findings.some(({ severity }) => severity === 'error');
+    return { root: hasErrors ? null : merged, findings, hasOtherFiles, extendedFiles: this.#extendedFiles };
+  }
+
+  /** @param chain - the files that lead to `root`, from the main file to its own */
+  #combine(root: RawMap, chain: readonly TopologyFile[]): RawMap {
+    // The extended file is read first, so that a glob of this file does not include it too.
+    const base = this.#readBase(root.entries.get('extends'), chain);
+    const own = mergeTopologyFiles(root, this.#listRoots(root, chain), this.#name, this.#findings);
+    if (base === undefined) return own;
+    this.#findings.push(...warnOfSharedName(base, own));
+    return { ...own, entries: overrideValues(base, own, this.#findings).entries };
+  }
+
+  #readBase(item: Raw | undefined, chain: readonly TopologyFile[]): RawMap | undefined {
+    const [file] = item === undefined ? [] : this.#load(item, chain, 'extend');
+    const root = file && this.#parseMapping(file, 'an extended file');
+    if (file === undefined || root === undefined) return undefined;
+    this.#extendedFiles.push(this.#getName(file.path));
+    return this.#combine(root, [...chain, file]);
   }
 
   /** Returns whether the files so far are within the limits. */
@@ -100,34 +127,41 @@ class TreeReader {
     this.#findings.push(file === undefined ? finding : { ...finding, file });
   }
 
-  /** @param parents - the files that lead to this one, starting with the main file */
-  #add(root: RawMap, file: TopologyFile, parents: readonly TopologyFile[]): void {
-    this.#roots.push(rebasePaths(omitExtensionKeys(root), getParentFolder(file.path)));
-    const include = root.entries.get('include');
-    if (include === undefined) return;
-    const chain = [...parents, file];
-    // All files are measured before any is parsed, so that a topology past a limit is refused quickly.
-    const found = (include.kind === 'list' ? include.items : [include]).flatMap((item) => this.#load(item, chain));
-    for (const child of found) {
-      const childRoot = this.#isPastLimit ? null : this.#parse(child);
-      if (childRoot?.kind === 'map') this.#add(childRoot, child, chain);
-      else if (childRoot !== null)
-        this.#findings.push(
-          createNodeError(childRoot, 'an included file must be a mapping', 'sections such as `services`'),
-        );
-    }
+  #parseMapping(file: TopologyFile, kind: string): RawMap | undefined {
+    const root = this.#isPastLimit ? null : this.#parse(file);
+    if (root === null || root.kind === 'map') return root ?? undefined;
+    this.#findings.push(createNodeError(root, `${kind} must be a mapping`, 'sections such as `services`'));
+    return undefined;
   }
 
-  #load(item: Raw, chain: readonly TopologyFile[]): TopologyFile[] {
-    const pattern = includePattern.parse(item, this.#findings);
-    if (pattern === undefined || this.#isPastLimit) return [];
+  /** Returns the tree of the last file of `chain`, followed by those of the files that it includes. */
+  #listRoots(root: RawMap, chain: readonly TopologyFile[]): RawMap[] {
+    const include = root.entries.get('include');
+    const items = include?.kind === 'list' ? include.items : [include ?? []].flat();
+    // All files are measured before any is parsed, so that a topology past a limit is refused quickly.
+    const found = items.flatMap((item) => this.#load(item, chain, 'include'));
+    const included = found.flatMap((file) => {
+      const child = this.#parseMapping(file, 'an included file');
+      const extension = child?.entries.get('extends');
+      if (extension !== undefined)
+        this.#findings.push(createNodeError(extension, 'an included file cannot extend a file', '`include`'));
+      return child === undefined ? [] : this.#listRoots(child, [...chain, file]);
+    });
+    return [rebasePaths(omitExtensionKeys(root), getParentFolder(chain.at(-1)?.path ?? '')), ...included];
+  }
+
+  #load(item: Raw, chain: readonly TopologyFile[], verb: 'include' | 'extend'): TopologyFile[] {
+    if (this.#isPastLimit || hasTooManyErrors(this.#findings)) return [];
+    const pattern = (verb === 'include' ? includePattern : extendedPath).parse(item, this.#findings);
+    if (pattern === undefined) return [];
     const refuse = (reason: string): [] => {
-      this.#findings.push(createNodeError(item, `cannot include ${pattern}: ${reason}`, null));
+      this.#findings.push(createNodeError(item, `cannot ${verb} ${pattern}: ${reason}`, null));
       return [];
     };
     const files = this.#files;
-    if (files === undefined) return refuse('only a topology file can include other files');
-    if (chain.length > INPUT_LIMITS.nesting) return refuse(describeLimit(INPUT_LIMITS.nesting, 'levels of includes'));
+    if (files === undefined) return refuse(`only a topology file can ${verb} other files`);
+    const obstacle = findPatternProblem(pattern, verb, chain.length);
+    if (obstacle !== undefined) return refuse(obstacle);
     const matches = files.find(pattern, getParentFolder(chain.at(-1)?.path ?? ''));
     if ('message' in matches) return refuse(matches.message);
     if (this.#seen.size + matches.length > INPUT_LIMITS.includedFiles)
@@ -139,7 +173,7 @@ class TreeReader {
     return paths.flatMap((path) => {
       if (!open.includes(files.identify(path))) return this.#readOnce(path, files, refuse);
       const names = [...chain.map(({ name }) => name ?? this.#name), this.#getName(path)];
-      return refuse(`the files include each other: ${names.join(' -> ')}`);
+      return refuse(`the files ${verb} each other: ${names.join(' -> ')}`);
     });
   }
 
@@ -160,14 +194,24 @@ class TreeReader {
   }
 }
 
-export function isGlob(pattern: string): boolean {
-  return /[*?[{]/.test(pattern);
+function findPatternProblem(pattern: string, verb: 'include' | 'extend', depth: number): string | undefined {
+  if (depth > INPUT_LIMITS.nesting) return describeLimit(INPUT_LIMITS.nesting, 'levels of includes');
+  return verb === 'extend' && isGlob(pattern) ? 'name one file, without a glob' : findOversizedGlob(pattern);
+}
+
+/** The name is how lvsctl tells whose hosts it changes, so each environment needs its own. */
+function warnOfSharedName(base: RawMap, own: RawMap): RawProblem[] {
+  const directors = own.entries.get('directors');
+  if (directors === undefined || own.entries.has('cluster') || !base.entries.has('cluster')) return [];
+  const message = 'this file changes the directors, but keeps the cluster name of the topology that it extends';
+  const at = { ...directors, position: directors.keyPosition ?? directors.position };
+  return [{ ...createNodeError(at, message, 'a `cluster` key in this file'), severity: 'warning' }];
 }
 
 /** The keys that name a file on the operator's machine. Paths on the hosts are always absolute. */
-const PATH_KEY = /^inventory(?:\[\d+\])?$|^(?:(?:directors|realservers)\..+\.)?ssh\.identity$/;
+const PATH_KEY = /^inventory(?:\[\d+\])?$|^(?:(?:directors|realservers|groups)\..+\.)?ssh\.identity$/;
 
-/** @param folder - the folder of the included file, relative to that of the main file */
+/** @param folder - the folder of the file, relative to that of the main file */
 function rebasePaths(root: RawMap, folder: string): RawMap {
   if (folder === '.') return root;
   return { ...root, entries: new Map([...root.entries].map(([key, child]) => [key, rebaseNode(child, folder)])) };

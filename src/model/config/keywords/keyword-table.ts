@@ -237,7 +237,7 @@ export const REALSERVER_KEYWORDS = section(realserverEntry, 'real_server', {
 });
 
 export const SERVICE_KEYWORDS = section(service, 'virtual_server', {
-  listen: 'virtual_server_group protocol',
+  listen: 'virtual_server_group protocol=192.0.2.100:53/udp',
   fwmark: section(fwmark, 'fwmark', none('mark', 'external', 'family')),
   mode: 'lvs_method lb_kind',
   source_nat: lacking('not exported; set net.ipv4.vs.conntrack=1 and add an SNAT rule for the connections of IPVS'),
@@ -255,7 +255,7 @@ export const SERVICE_KEYWORDS = section(service, 'virtual_server', {
     action: 'inhibit_on_failure=quiesce',
     after: lacking('not supported; keepalived cannot delay the removal of a failed realserver'),
   }),
-  ...none('one_writer'),
+  ...none('one_writer', 'shares'),
   fail_back: section(failBack, '', none('after', 'connections')),
   quorum: section(quorum, '', {
     on_stop: flag('omega=down'),
@@ -330,7 +330,7 @@ export const TOPOLOGY_KEYWORDS = section(topology, '', {
   check_defaults: TIMING_KEYWORDS,
   services: SERVICE_KEYWORDS,
   self_drain: lacking('keepalived does not ask the realservers whether they drain themselves'),
-  ...none('retry_refused', 'include', 'ssh', 'inventory', 'firewall', 'groups', 'external_vips', 'dns'),
+  ...none('retry_refused', 'extends', 'include', 'ssh', 'inventory', 'firewall', 'groups', 'external_vips', 'dns'),
 });
 
 export const CHECKERS: ReadonlyMap<string, KindName> = new Map(

@@ -7,7 +7,7 @@
 
 import * as z from 'zod/mini';
 import { nonEmptyList } from '../field-schemas.ts';
-import { createErrorAt, type RawProblem } from '../validation-problem.ts';
+import { createErrorAt, hasTooManyErrors, type RawProblem } from '../validation-problem.ts';
 import { createNodeError, describeNode, type Raw, type RawMap } from './yaml-node-tree.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -107,6 +107,7 @@ export function named<T>(
       if (raw.kind !== 'map') return reportShape(raw, expected, findings);
       if (raw.entries.size < minCount) findings.push(createNodeError(raw, 'the mapping is empty', expected));
       return [...raw.entries].flatMap(([key, child]): (readonly [string, T])[] => {
+        if (hasTooManyErrors(findings)) return [];
         const error = findKeyWithoutValue(raw, child);
         if (error !== undefined) {
           findings.push(error);
@@ -150,7 +151,8 @@ export function strictList<T>(item: ValueParser<T>, minCount = 0): ValueParser<r
     parse(raw, findings) {
       if (raw.kind !== 'list') return reportShape(raw, expected, findings);
       if (raw.items.length < minCount) findings.push(createNodeError(raw, 'the list is empty', expected));
-      return raw.items.map((child) => item.parse(child, findings)).filter((value) => value !== undefined);
+      const values = raw.items.map((child) => (hasTooManyErrors(findings) ? undefined : item.parse(child, findings)));
+      return values.filter((value) => value !== undefined);
     },
   };
 }
@@ -210,4 +212,14 @@ export function oneOrMore<T>(item: ValueParser<T>): ValueParser<readonly T[]> {
     list: items,
   });
   return { ...forms, schema: items.schema };
+}
+
+/** Accepts any mapping and returns it unparsed, for entries that are parsed later in another place. */
+export function deferredMapping(expected: string): ValueParser<RawMap> {
+  return {
+    expected,
+    json: { type: 'object' },
+    children: [],
+    parse: (raw, findings) => (raw.kind === 'map' ? raw : reportShape(raw, expected, findings)),
+  };
 }

@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import type { Infer } from '../field-schemas.ts';
 import { suggestName } from '../suggest-name.ts';
-import { createErrorAt, type RawProblem } from '../validation-problem.ts';
+import { createErrorAt, hasTooManyErrors, type RawProblem } from '../validation-problem.ts';
 import {
   alternatives,
   type Field,
@@ -50,6 +50,7 @@ export function record<K extends Keys>(expected: string, keys: K, ignored?: RegE
     if (raw.kind !== 'map') return reportShape(raw, expected, findings);
     const misspelt = new Set<string | null>();
     for (const [key, child] of raw.entries) {
+      if (hasTooManyErrors(findings)) return undefined;
       if (Object.hasOwn(keys, key) || ignored?.test(key)) continue;
       const error = createUnknownKeyError(raw, key, child, keys);
       findings.push(error);

@@ -5,7 +5,7 @@ import { DURATION_PATTERN, formatDuration, parseDuration } from '../duration.ts'
 import { durationSchema, nameSchema, integer as storedInteger } from '../field-schemas.ts';
 import { suggestName } from '../suggest-name.ts';
 import type { RawProblem } from '../validation-problem.ts';
-import { type Json, reportMismatch, type ValueParser, withSchema } from './combinators.ts';
+import { type Json, mapped, reportMismatch, type ValueParser, withSchema } from './combinators.ts';
 import {
   buildAnyCasePattern,
   buildIntegerSchema,
@@ -179,15 +179,16 @@ export function duration(limits: DurationLimits = { min: '1ms', max: '30d' }): V
   return { ...parser, schema: durationSchema, describe: formatDuration };
 }
 
-/** Parses a percentage: `60%` → 0.6 */
-export const share: ValueParser<number> = scalar(
-  'a percentage such as 60%, from 1% to 100%',
-  { type: 'string', pattern: '^\\d{1,3}%$' },
-  (raw) => {
+/** Parses `60%` as 60. */
+export function percentage(min: number): ValueParser<number> {
+  return scalar(`a percentage such as 60%, from ${min}% to 100%`, { type: 'string', pattern: '^\\d{1,3}%$' }, (raw) => {
     const percent = Number(/^(\d{1,3})%$/.exec(raw.source)?.[1] ?? Number.NaN);
-    return percent >= 1 && percent <= 100 ? percent / 100 : undefined;
-  },
-);
+    return percent >= min && percent <= 100 ? percent : undefined;
+  });
+}
+
+/** Parses `60%` as 0.6. */
+export const share: ValueParser<number> = mapped(percentage(1), (percent) => percent / 100);
 
 /** Parses the name of a host, group, VRRP instance or service. */
 export const name: ValueParser<string> = withSchema(

@@ -69,13 +69,17 @@ function resolveDirectors({ rawTopology, base }: ResolveContext): DirectorConfig
 }
 
 function resolveRealservers({ rawTopology, base }: ResolveContext): RealserverConfig[] {
+  const memberships = Map.groupBy(
+    rawTopology.groups.flatMap(([group, members]) => [...new Set(members)].map((member) => ({ group, member }))),
+    ({ member }) => member,
+  );
   return rawTopology.realservers.map(([name, raw]) => ({
     name,
     ...realserver.store(raw),
     gateway: raw.gateway === 'external' ? null : (raw.gateway ?? null),
     ...(raw.gateway === 'external' && { externalGateway: true }),
     ...((!raw.managed || raw.ssh === false) && { unmanaged: true }),
-    groups: rawTopology.groups.filter(([, members]) => members.includes(name)).map(([group]) => group),
+    groups: (memberships.get(name) ?? []).map(({ group }) => group),
     ssh: raw.ssh === false ? {} : resolveSsh(raw.ssh, base),
     sysctl: Object.fromEntries(raw.sysctl),
   }));

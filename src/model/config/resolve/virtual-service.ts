@@ -71,6 +71,7 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
     schedulerFallback: hasFallbackFlag(scheduler.name) && (scheduler.fallback ?? true),
     persistence: resolvePersistence(raw),
     realservers,
+    ...(raw.shares && { shares: Object.fromEntries(raw.shares) }),
     ...(raw.one_writer && { oneWriter: true }),
     ...(realservers.some(({ standby }) => standby) && { failBack: failBack.store(raw.fail_back ?? NO_FAIL_BACK) }),
     onFail: { action: raw.on_fail?.action ?? getDefaultFailAction(raw), ...onFail.store(raw.on_fail ?? NO_ON_FAIL) },
@@ -79,9 +80,15 @@ function resolveService(name: string, raw: RawService, mark: number | null, look
   };
 }
 
-/** With the `port` flag, two directors could give a persistent client two realservers before its template is synced. */
-function getDefaultScheduler({ persistence }: RawService, isAnnounced: boolean): NonNullable<RawService['scheduler']> {
-  if (!isAnnounced) return { name: 'wlc', flags: [], fallback: undefined };
+/**
+ * wlc would send all connections to a group that has just got a share, until it has caught up with the others. With the
+ * `port` flag, two directors could give a persistent client two realservers before its template is synced.
+ */
+function getDefaultScheduler(
+  { persistence, shares }: RawService,
+  isAnnounced: boolean,
+): NonNullable<RawService['scheduler']> {
+  if (!isAnnounced) return { name: shares === undefined ? 'wlc' : 'wrr', flags: [], fallback: undefined };
   return { name: 'mh', flags: persistence === undefined ? ['port'] : [], fallback: undefined };
 }
 
@@ -147,6 +154,7 @@ function findOverridden(earlier: readonly ExpandedEntry[], entry: RawRealserverE
 
 function listRealserverEntries(raw: RawService, rawTopology: RawTopology): readonly RawRealserverEntry[] {
   if (raw.realservers !== undefined) return raw.realservers;
+  if (raw.shares !== undefined) return raw.shares.map(([name]) => withDefaults(realserverEntry.keys, { name }));
   return rawTopology.realservers
     .filter(([, { rip }]) => rip.some((address) => getFamily(address) === getServiceFamily(raw)))
     .map(([name]) => withDefaults(realserverEntry.keys, { name }));
@@ -161,11 +169,23 @@ function mergeEntries(before: RawRealserverEntry, after: RawRealserverEntry): Ra
   return { ...overlay(realserverEntry.keys, before, after), name: before.name };
 }
 
+/** A realserver with a share of its own does not count in its group. A rule reports one that is in two groups. */
+function indexShareGroups(
+  { shares = [] }: RawService,
+  { groups }: Lookups,
+): ReadonlyMap<string, { readonly shareGroup: string }> {
+  const names = shares.map(([name]) => name).toSorted((a, b) => Number(groups.has(b)) - Number(groups.has(a)));
+  return new Map(
+    names.flatMap((shareGroup) => (groups.get(shareGroup) ?? [shareGroup]).map((member) => [member, { shareGroup }])),
+  );
+}
+
 function resolveDestinations(raw: RawService, mark: number | null, lookups: Lookups): DestinationConfig[] {
   const { rawTopology, realservers } = lookups;
   const markPort = getMarkProbePort(raw, mark);
   const resolve = (check: RawCheck): CheckConfig => resolveCheck(check, rawTopology.check_defaults);
   const shared = raw.checks.map(resolve);
+  const shareGroups = indexShareGroups(raw, lookups);
   return expandRealserverEntries(raw, lookups).flatMap((entry) => {
     const realserver = realservers.get(entry.name);
     // Prefer the realserver's address in the address family of the service. If there is no such address, a validation
@@ -182,7 +202,7 @@ function resolveDestinations(raw: RawService, mark: number | null, lookups: Look
         port: mark === null ? (entry.port ?? null) : (entry.port ?? 0),
         weight: entry.weight ?? realserver.weight,
         ...realserverEntry.store(entry),
-        ...(entry.standby && { standby: true as const }),
+        ...(entry.standby ? { standby: true as const } : shareGroups.get(entry.name)),
         checks: [...shared, ...entry.checks.map(resolve)].map((check) =>
           withDefaultPort(check, entry.port === undefined ? markPort : null),
         ),

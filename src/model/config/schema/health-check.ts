@@ -14,6 +14,9 @@ import type { RawProblem } from '../validation-problem.ts';
 
 export type RawCheck = { readonly kind: KindName } & ParsedRecord<typeof sharedCheckKeys> & {
     readonly tcp?: number | true;
+    readonly smtp?: number | true;
+    readonly ca?: string;
+    readonly verify?: boolean;
   };
 
 const KINDS = Object.keys(CHECK_KINDS) as KindName[];
@@ -49,7 +52,24 @@ function parseCheck(raw: Raw, findings: RawProblem[]): RawCheck | undefined {
     return undefined;
   }
   const value = CHECK_KINDS[kind].keys.parse(raw, findings);
-  return value === undefined ? undefined : ({ kind, ...value } as unknown as RawCheck);
+  if (value === undefined) return undefined;
+  const parsed = { kind, ...value } as unknown as RawCheck;
+  findings.push(...warnOfUnusedKeys(raw, parsed));
+  return parsed;
+}
+
+/** The first port counts. */
+function listPorts({ tcp, smtp, port, connect }: RawCheck): number[] {
+  return [tcp, smtp, port, connect?.port].filter((value) => typeof value === 'number');
+}
+
+function warnOfUnusedKeys(raw: Raw, parsed: RawCheck): RawProblem[] {
+  const [port, other] = new Set(listPorts(parsed));
+  const messages = [
+    ...(other === undefined ? [] : [`the check has the ports ${port} and ${other}, and uses only ${port}`]),
+    ...(parsed.ca !== undefined && parsed.verify === false ? ['`ca` has no effect with `verify: false`'] : []),
+  ];
+  return messages.map((message) => ({ ...createNodeError(raw, message, null), severity: 'warning' }));
 }
 
 function parseBare(raw: Raw, findings: RawProblem[]): RawCheck | undefined {
@@ -69,7 +89,7 @@ export const check: ValueParser<RawCheck> = {
 
 /** Converts a check to its stored form. Missing timing keys are taken from `check_defaults`. */
 export function resolveCheck(raw: RawCheck, defaults: Parsed<typeof checkDefaults>): CheckConfig {
-  const { kind, tcp, port, connect } = raw;
+  const { kind, connect } = raw;
   return {
     kind,
     ...getDefinition(kind).keys.store(raw),
@@ -77,7 +97,7 @@ export function resolveCheck(raw: RawCheck, defaults: Parsed<typeof checkDefault
     timing: checkDefaults.store(overlay(timingKeys, defaults, raw)),
     target: {
       address: connect?.address ?? null,
-      port: (tcp === true ? undefined : tcp) ?? port ?? connect?.port ?? null,
+      port: listPorts(raw)[0] ?? null,
       ...target.store(raw),
     },
   } as CheckConfig;

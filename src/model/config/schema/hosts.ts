@@ -1,7 +1,7 @@
 /** Schema of the topology sections `ssh`, `directors`, `realservers` and `groups`. */
 
 import { type Address, parseAddress } from '../../address.ts';
-import { alternatives, list, named, oneOrMore, type Parsed } from '../parser/combinators.ts';
+import { alternatives, deferredMapping, list, mapped, named, oneOrMore, type Parsed } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
 import { address, hostAddress, interfaceName, port, sourceAddress } from '../parser/network-values.ts';
 import { record } from '../parser/record.ts';
@@ -185,4 +185,43 @@ export const realserver = record('a realserver', {
   sysctl: sysctlField,
 });
 
-export const groups = named(name, list(name));
+const variableName = text('the name of a variable', /^[A-Za-z_]\w*$/);
+
+export const inventoryGroup = record('{ inventory, rip_from, weight_from, defaults }', {
+  inventory: required(
+    text('a group or a host pattern', /\S/),
+    "The group or host pattern of the inventory whose hosts become realservers. They are read with the topology. An entry with a host's name in `realservers` replaces single keys of that host.",
+    '"web,!web3"',
+  ),
+  rip_from: defaulted(
+    list(variableName, 1),
+    'ansible_host',
+    "The host variables that hold a realserver's `rip`. Name two for IPv4 and IPv6. Every host must have each of them.",
+    'By default traffic goes to the address for SSH. Name another variable if the hosts have a separate network for management.',
+    '[lan_ipv4, lan_ipv6]',
+  ),
+  weight_from: optional(
+    variableName,
+    'none',
+    "The host variable that holds a realserver's `weight`. A host without it has the weight in `defaults`, or 1.",
+    'lvs_weight',
+  ),
+  defaults: optional(
+    deferredMapping('the keys of a realserver'),
+    'none',
+    'Keys of `realservers` that apply to every host of the group.',
+    '{ gateway: 192.0.2.102 }',
+  ),
+});
+
+const members = list(name);
+
+/** `expandInventoryGroups` replaces each mapping with a list before the topology is parsed. */
+export const groups = named(
+  name,
+  alternatives<readonly string[]>(`a list of realservers, or ${inventoryGroup.expected}`, {
+    scalar: members,
+    list: members,
+    map: mapped(inventoryGroup, () => []),
+  }),
+);

@@ -12,7 +12,7 @@ import { alerts } from './alerts.ts';
 import { bgp } from './bgp.ts';
 import { dns, ipvs, masqueradedNetworks, metrics, sync } from './cluster-settings.ts';
 import { director, groups, realserver, sshDefaults } from './hosts.ts';
-import { EXTENSION_KEY, includeField } from './include.ts';
+import { EXTENSION_KEY, extendsField, includeField } from './include.ts';
 import { selfDrain } from './self-drain.ts';
 import { script } from './track-script.ts';
 import { service } from './virtual-service.ts';
@@ -27,12 +27,13 @@ export const topology = record(
       'shop',
       '',
     ).storedAs('cluster', { schema: z.string() }),
+    extends: extendsField,
     include: includeField,
     ssh: sshDefaults,
     inventory: optional(
       text('a path', /./),
       'none',
-      'The path of an Ansible inventory. Each director and realserver takes its SSH settings from the inventory host with the same name.',
+      'The path of an Ansible inventory. Each director and realserver takes its SSH settings from the inventory host with the same name. A group can also take its realservers from the inventory.',
       '../example.yaml',
     ),
     firewall: defaulted(
@@ -58,7 +59,7 @@ export const topology = record(
     groups: defaulted(
       groups,
       '{}',
-      'Named groups of realservers. A service can list a group name instead of each realserver in the group.',
+      'Named groups of realservers, each as a list of names or as hosts of the inventory. A service can list a group name instead of each realserver in the group.',
       'Groups are optional, because in a small cluster each service can list its realservers by name.',
       '{ v4: [web1, web2] }',
     ),

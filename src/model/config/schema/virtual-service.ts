@@ -1,10 +1,10 @@
 /** Schema of the topology section `services`. */
 
-import { alternatives, list, mapped, oneOrMore, type Parsed } from '../parser/combinators.ts';
+import { alternatives, list, mapped, named, oneOrMore, type Parsed } from '../parser/combinators.ts';
 import { defaulted, optional, required } from '../parser/keys.ts';
 import { listener, port, sourceAddress } from '../parser/network-values.ts';
 import { asStored, record, requiredUnless } from '../parser/record.ts';
-import { duration, flag, integer, oneOf, share } from '../parser/scalars.ts';
+import { duration, flag, integer, name, oneOf, percentage, share } from '../parser/scalars.ts';
 import { argv } from '../parser/secrets-and-commands.ts';
 import { realserverNotify } from './notify.ts';
 import { perDirectorRecord } from './per-director.ts';
@@ -199,7 +199,7 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
   ).storedAs('tunnel'),
   scheduler: optional(
     scheduler,
-    'wlc; on a VIP under `bgp`, mh with the flag `port`, or without that flag if the service has `persistence`',
+    'wlc, or wrr with `shares`; on a VIP under `bgp`, mh with the flag `port`, or without that flag if the service has `persistence`',
     'The IPVS scheduler, which chooses the realserver for each new connection.',
     '{ name: mh, flags: [port], fallback: true }',
     'The default is wlc (weighted least connections), because it balances the load well even if some requests are slower than others. With mh, all directors choose the same realserver for a connection.',
@@ -220,10 +220,16 @@ const serviceKeys = perDirectorRecord('a virtual service', '{ lb2: { realservers
   ).perDirector(),
   realservers: optional(
     list(realserverEntry, 1),
-    'all realservers that have an address in the address family of the service',
+    'the groups in `shares`, or else all realservers that have an address in the address family of the service',
     'The realservers and groups that serve this service. If several entries include the same realserver, the later entry overrides the earlier one.',
     '[v4, { name: web1, weight: 10 }]',
   ).perDirector(),
+  shares: optional(
+    named(name, percentage(0), 1),
+    'none; the weights alone divide the traffic',
+    'The share of the new connections that each group, or single realserver, gets. The shares add up to 100%, whatever the sizes of the groups. Within a group, the weights divide its share. A group with 0% gets no traffic, even if all others fail. `lvsctl weight GROUP 10%` shifts the shares.',
+    '{ blue: 90%, green: 10% }',
+  ),
   checks: defaulted(
     checks,
     '[]',

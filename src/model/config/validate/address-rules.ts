@@ -95,7 +95,7 @@ function checkVipIsNotHostAddress({ config, report }: RuleContext): void {
     if (speakers.some((speaker) => speaker.director === director && speaker.priority === 255)) continue;
     report(steps, `${vip.address} cannot be a VIP: it is the address of director ${director}`, {
       expected:
-        'an unused address; alternatively, give priority 255 (address owner) to the director that has this address',
+        "an unused address; or `vips: []` if a cloud delivers to each director's own address; or priority 255 (address owner) for this director",
     });
   }
 }

@@ -40,6 +40,7 @@ const REFERENCES: readonly Reference[] = [
   { path: ['sync_groups', '*', 'track', 'scripts'], sections: ['scripts'], noun: 'script' },
   { path: ['sync_groups', '*', 'track', 'services'], sections: ['services'], noun: 'service' },
   { path: ['bgp', 'announce', '*', 'track', 'scripts'], sections: ['scripts'], noun: 'script' },
+  { path: ['services', '*', 'shares'], sections: ['realservers', 'groups'], noun: 'realserver or group', keys: true },
   { path: ['services', '*', 'realservers'], sections: ['realservers', 'groups'], noun: 'realserver or group' },
 ];
 

@@ -29,6 +29,12 @@ export function findRealserverEntryPath(
   return index === -1 ? ['services', service] : ['services', service, 'realservers', index];
 }
 
+/** An inventory can empty a group at any time, and `status` and `drain` must still work then. */
+function usesEmptyGroups(service: string, { rawTopology, rawServices }: RuleContext): boolean {
+  const empty = rawTopology.groups.flatMap(([name, members]) => (members.length === 0 ? name : []));
+  return empty.length > 0 && (rawServices.get(service)?.realservers ?? []).every(({ name }) => empty.includes(name));
+}
+
 function checkDestinations(context: RuleContext): void {
   const { config, report } = context;
   for (const service of config.services) {
@@ -36,6 +42,7 @@ function checkDestinations(context: RuleContext): void {
     if (realservers.length === 0 && sorry === null) {
       report(['services', name], 'the service has no realservers', {
         expected: 'at least one realserver in the address family of the service',
+        severity: usesEmptyGroups(name, context) ? 'warning' : 'error',
       });
     }
     if (realservers.length > 0 && realservers.every(({ weight }) => weight === 0)) {
@@ -172,10 +179,13 @@ function findCheckProblem(
 }
 
 /** A service without `realservers` uses all of them. The author of another file rarely intends to join it. */
-function warnAboutOtherFiles({ config, rawServices, root, report }: RuleContext): void {
-  const getFile = (...steps: string[]): string | undefined => findClosestNode(root, steps).keyPosition?.file;
+function warnAboutOtherFiles({ config, rawServices, root, extendedFiles, report }: RuleContext): void {
+  const getFile = (...steps: string[]): string | undefined => {
+    const file = findClosestNode(root, steps).keyPosition?.file;
+    return extendedFiles.includes(file ?? '') ? undefined : file;
+  };
   for (const { name, realservers } of config.services) {
-    if (rawServices.get(name)?.realservers !== undefined) continue;
+    if ((rawServices.get(name)?.realservers ?? rawServices.get(name)?.shares) !== undefined) continue;
     const file = getFile('services', name);
     const other = realservers.find((realserver) => getFile('realservers', realserver.name) !== file);
     if (other === undefined) continue;

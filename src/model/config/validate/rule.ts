@@ -9,6 +9,7 @@ export interface RuleContext {
   readonly rawServices: ReadonlyMap<string, RawTopology['services'][number][1]>;
   readonly config: Config;
   readonly root: Raw;
+  readonly extendedFiles: readonly string[];
   readonly report: ProblemReporter;
 }
 

@@ -10,6 +10,7 @@ import { APPLICATION_RULES } from './application-rules.ts';
 import { BGP_RULES } from './bgp-rules.ts';
 import { CONNECTION_SYNC_RULES } from './connection-sync-rules.ts';
 import { DATABASE_RULES } from './database-rules.ts';
+import { DISTRIBUTION_RULES } from './distribution-rules.ts';
 import { LISTENER_RULES } from './listen-address-rules.ts';
 import { LOCAL_REALSERVER_RULES } from './local-realserver-rules.ts';
 import { NAT_RULES } from './nat-rules.ts';
@@ -18,12 +19,14 @@ import { RESTART_RULES } from './restart-rules.ts';
 import { ROLE_AND_STANDBY_RULES } from './role-and-standby-rules.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { SCHEDULER_RULES } from './scheduler-rules.ts';
+import { SHARE_RULES } from './share-rules.ts';
 import { SORRY_AND_QUORUM_RULES } from './sorry-and-quorum-rules.ts';
 import { SYNC_GROUP_RULES } from './sync-group-rules.ts';
 import { TRACKER_RULES } from './tracker-rules.ts';
 import { TRACKER_WEIGHT_RULES } from './tracker-weight-rules.ts';
 import { TUNNEL_RULES } from './tunnel-rules.ts';
 import { UNMANAGED_RULES } from './unmanaged-rules.ts';
+import { UNUSED_KEY_RULES } from './unused-key-rules.ts';
 import { IN_PATH_RULES } from './via-vip-probe-rules.ts';
 import { VIRTUAL_MAC_RULES } from './virtual-mac-rules.ts';
 import { INSTANCE_RULES } from './vrrp-instance-rules.ts';
@@ -44,6 +47,8 @@ const RULES: readonly Rule[] = [
   ...FAMILY_RULES,
   ...SCHEDULER_RULES,
   ...WEIGHT_CHANGE_RULES,
+  ...SHARE_RULES,
+  ...DISTRIBUTION_RULES,
   ...RESTART_RULES,
   ...REALSERVER_RULES,
   ...LOCAL_REALSERVER_RULES,
@@ -55,6 +60,7 @@ const RULES: readonly Rule[] = [
   ...DATABASE_RULES,
   ...CONNECTION_SYNC_RULES,
   ...ALERT_RULES,
+  ...UNUSED_KEY_RULES,
 ];
 
 /** The problems that were found before the validation rules run: invalid values and undefined names. */

@@ -13,7 +13,7 @@ import {
   type ServiceId,
   type SyncDaemon,
   serviceKey,
-} from '../../../../src/agent/wire/ipvs.ts';
+} from '../../../../src/model/table/ipvs.ts';
 
 const ZERO: IpvsStats = { connections: 0, inPackets: 0, outPackets: 0, inBytes: 0, outBytes: 0 };
 const [ENOENT, EEXIST, ESRCH] = [2, 17, 3];

@@ -1,14 +1,16 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are secret references of topologies
-/** Topologies of several files, read from a real folder. */
+/** Topologies of several files and an inventory, read from a real folder. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { restoreTopology } from '../../../../src/controller/jobs/rollback/restore-topology.ts';
+import { findShrunkGroups } from '../../../../src/controller/judge/plan/service-removals.ts';
 import { loadTopologyFile } from '../../../../src/controller/load/load-topology.ts';
 import { maskTopology } from '../../../../src/controller/reach/records/topology-text.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
 import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
+import { read } from '../../../docs/pages.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'lvsctl-include-'));
 afterAll(() => rmSync(ROOT, { recursive: true }));
@@ -155,5 +157,166 @@ alerts:
 
   it('reads no local file for a stored topology', () => {
     expect(loadTopology(including('a.yaml'), 'old')).toMatchObject({ problems: [{ path: 'include' }] });
+  });
+});
+
+describe('extends', () => {
+  const BASE = `${MAIN}${site(1)}ssh: { user: admin, identity: keys/id }\n`;
+
+  it('merges mappings, replaces other values and removes null, through several files', async () => {
+    const { config, folder, text } = await load({
+      'main.yaml': 'extends: env/staging.yaml\ninclude: "*.yaml"\nservices: { site1: { checks: [ping] }, site2: null }',
+      'env/staging.yaml':
+        'extends: ../shared/base.yaml\ncluster: staging\nrealservers: { web1: { weight: 4 } }\nssh: { port: 2222 }',
+      'shared/base.yaml': `include: site.yaml\n${BASE}`,
+      'shared/site.yaml': site(2),
+      'more.yaml': site(3),
+    });
+    expect(config).toMatchObject({
+      cluster: 'staging',
+      ssh: { user: 'admin', port: 2222, identity: join(folder, 'shared/keys/id') },
+    });
+    expect(config.services.map(({ name }) => name)).toEqual(['site1', 'site3']);
+    expect(config.services[0].realservers).toMatchObject([{ weight: 4, checks: [{ kind: 'ping' }] }]);
+    expect(loadTopology(text, join(folder, 'stored.yaml')).config).toEqual(config);
+  });
+
+  it.each([
+    ['services: { site1: { mode: bad } }', /^main.yaml:2:28: services.site1.mode/],
+    ['realservers: { web1: null }', /^base.yaml:7:\d+: .*unknown realserver or group 'web1'/],
+    ['services: { stie1: null }', /^main.yaml:2:13: .*cannot remove 'stie1'.*did you mean 'site1'/],
+    ['services:', /^main.yaml:2:\d+: services: an empty value is not valid/],
+  ])('names the file with the error in %s', async (own, message) => {
+    expect(await listErrors({ 'main.yaml': `extends: base.yaml\n${own}`, 'base.yaml': BASE })).toEqual([
+      expect.stringMatching(message),
+    ]);
+  });
+
+  it.each([
+    ['extends: none.yaml', /cannot extend none.yaml: .*no such file/],
+    ['extends: "*.yaml"', /without a glob/],
+    ['extends: [a.yaml]', /expected the path of one file/],
+    ['extends: a.yaml', /the files extend each other: main.yaml -> a.yaml -> main.yaml/],
+    ['include: a.yaml', /^a.yaml:1:10: extends: an included file cannot extend/],
+    [`include: "${'{a,b}'.repeat(40)}"`, /more than 2,000 alternatives/],
+    ['include: "{1..99999999}.yaml"', /more than 2,000 alternatives/],
+  ])('refuses %s', async (text, message) => {
+    expect(await listErrors({ 'main.yaml': text, 'a.yaml': 'extends: main.yaml' })).toEqual([
+      expect.stringMatching(message),
+    ]);
+  });
+
+  it('warns of other directors under the same name, but not of realservers from the other file', async () => {
+    const { warnings } = await load({
+      'main.yaml':
+        'extends: base.yaml\ndirectors: { lb2: { dip: { eth1: 10.0.0.3 } } }\nrealservers: { web2: { rip: 10.0.0.22 } }',
+      'base.yaml': BASE.replace('realservers: web1, ', ''),
+    });
+    expect(warnings).toMatchObject([{ path: 'directors', message: expect.stringContaining('keeps the cluster name') }]);
+  });
+});
+
+describe('a group from the inventory', () => {
+  const HOSTS = '[web]\nweb1 ansible_host=10.0.0.21 size=3\nweb2 ansible_host=10.0.0.22\n[spare]\n';
+  const withGroup = (group, hosts = HOSTS, more = '') => ({
+    'main.yaml': `${MAIN}inventory: hosts.ini\ngroups: { web: ${group} }\nservices: { http: { listen: 10.0.0.100:80, mode: dr, realservers: web, checks: tcp } }\n${more}`,
+    'hosts.ini': hosts,
+  });
+  const listHosts = ({ realservers }) => realservers.map(({ name, rips, weight }) => `${name} ${rips} ${weight}`);
+
+  it('has real hosts in the configuration and the history, so that a rollback needs no inventory', async () => {
+    const files = withGroup('{ inventory: web, weight_from: size, defaults: { weight: 2, self_drain: false } }');
+    const first = await load(files);
+    expect(listHosts(first.config)).toEqual(['web1 10.0.0.21 3', 'web2 10.0.0.22 2']);
+    const later = await load({ ...files, 'hosts.ini': '[web]\nweb9 ansible_host=10.0.0.29' });
+    const entry = { text: maskTopology(first.text, first.config), reconstructed: false };
+    const { config } = restoreTopology(entry, later, 'entry');
+    expect([config.realservers, config.services]).toEqual([first.config.realservers, first.config.services]);
+  });
+
+  it('uses patterns, templates and variable files, and lets the topology replace single keys', async () => {
+    const { config } = await load({
+      ...withGroup(
+        '{ inventory: "web,!web2", rip_from: lan }',
+        '[web]\nweb[1:4]',
+        'realservers: { web3: { weight: 7 }, web4: { rip: 10.0.0.9 } }',
+      ),
+      'group_vars/web.yml': `lan: "10.0.0.2{{ inventory_hostname[-1] }}"`,
+    });
+    expect(listHosts(config)).toEqual(['web1 10.0.0.21 1', 'web3 10.0.0.23 7', 'web4 10.0.0.9 1']);
+  });
+
+  it.each([
+    [
+      '{ inventory: wbe }',
+      HOSTS,
+      /^main.yaml:5:\d+: groups.web.inventory: .*unknown host or group 'wbe'.*did you mean 'web'/,
+    ],
+    ['{ inventory: web }', '[web]\nweb1', /web1 has no variable ansible_host/],
+    ['{ inventory: web }', '[web]\nweb1 ansible_host=web1.example.com', /web1 has no IP address in ansible_host/],
+    [
+      '{ inventory: web, rip_from: lan }',
+      '[web]\nweb1 lan=10.0.0.300',
+      /^hosts.ini:2:\d+: realservers.web1.rip: '10.0.0.300'/,
+    ],
+    ['{ inventory: web, rip_from: lan }', '[web]\nweb1 lan="{{ missing }}"', /cannot read lan of web1: hosts.ini:2/],
+    ['{ inventory: web, weight_from: size }', '[web]\n10.0.0.21 size=big', /^hosts.ini:2:\d+: .*weight: 'big'/],
+    [
+      '{ inventory: web, defaults: { wieght: 2 } }',
+      HOSTS,
+      /^main.yaml:5:\d+: groups.web.defaults.wieght.*did you mean 'weight'/,
+    ],
+    [
+      '{ inventory: web, weight_from: size }, all: { inventory: web1, defaults: { weight: 1 } }',
+      HOSTS,
+      /an earlier group gives this host another `weight`/,
+    ],
+  ])('reports the one error of %s with %j', async (group, hosts, message) => {
+    expect(await listErrors(withGroup(group, hosts))).toEqual([expect.stringMatching(message)]);
+  });
+
+  it('stays valid when it is empty, and warns of that and of a variable that no host has', async () => {
+    const listWarnings = async (group) => (await load(withGroup(group))).warnings.map(formatProblem).join('\n');
+    expect(await listWarnings('{ inventory: spare }')).toMatch(/no host in 'spare'.*the service has no realservers/s);
+    expect(await listWarnings('{ inventory: web, weight_from: szie }')).toMatch(/did you mean 'size'/);
+  });
+
+  it.each([
+    [3, 2, false],
+    [30, 27, false],
+    [3, 9, false],
+    [30, 26, true],
+    [3, 1, true],
+    [1, 0, true],
+  ])('needs a confirmation to go from %i hosts to %i: %s', (before, after, isRefused) => {
+    const withSize = (size) => ({ realservers: Array(size).fill({ groups: ['web'] }) });
+    expect(findShrunkGroups(['web'], withSize(after), [withSize(before)])).toHaveLength(Number(isRefused));
+  });
+});
+
+describe('the examples in the manual', () => {
+  const listBlocks = (page) => [...read(page).matchAll(/```yml\n(.*?)```/gs)].map(([, text]) => text);
+  const hosts = `[webservers]\n${Array.from({ length: 20 }, (_, at) => `web${at} ansible_host=10.77.1.${20 + at} ipv6_address=fd77:1::${20 + at}\n`).join('')}`;
+
+  it('staging extends the base', async () => {
+    const [base, staging] = listBlocks('docs/writing-topologies.md').filter((text) => text.startsWith('#'));
+    const { config, warnings } = await load({
+      'base.yaml': base,
+      'main.yaml': staging,
+      'staging.ini': hosts.replaceAll('10.77.1', '192.0.2'),
+    });
+    expect([config.realservers.length, config.services[0].slowStartMs, warnings]).toEqual([20, 0, []]);
+  });
+
+  it('HTTPS and QUIC use 20 hosts of an inventory in both families', async () => {
+    const text = read('inventory/topologies/https-quic.yaml').replace(
+      /^realservers:\n(?: .*\n)+/m,
+      listBlocks('docs/recipes.md')[0],
+    );
+    const { config, warnings } = await load({ 'main.yaml': `${text}inventory: hosts.ini\n`, 'hosts.ini': hosts });
+    expect([config.services.map(({ realservers }) => realservers.at(19).address), warnings]).toEqual([
+      ['10.77.1.39', 'fd77:1::39'],
+      [],
+    ]);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkKeepalivedCompatibility } from '../../../../src/controller/convert/keepalived/compatibility.ts';
 import { exportKeepalived } from '../../../../src/controller/convert/keepalived/export/export-keepalived.ts';
 import { loadTopology } from '../../../../src/model/config/load-topology.ts';
-import { importSample, read } from './import-sample.ts';
+import { importSample, importText, read } from './import-sample.ts';
 
 const front = (instance) => ({ instances: [{ name: 'front', ...instance }] });
 const script = (settings) => ({ scripts: [settings] });
@@ -239,7 +239,6 @@ describe('an edited sample', () => {
       replace(/\}\s*$/, 'track_scripts {\n}\nadvert_int 5\n}\n'),
       front({ advertIntervalMs: 1000 }),
     ],
-    ['a no-break space', 'fail-open', replace('lb_algo', '\u00a0lb_algo'), { services: [{ scheduler: 'wlc' }] }],
     ['a method in small letters', 'fail-open', replace('lb_kind DR', 'lb_kind dr'), { services: [{ mode: 'nat' }] }],
     ['an unknown scheduler', 'fail-open', replace('lb_algo rr', 'lb_algo RR'), { services: [{ scheduler: 'wlc' }] }],
     ['a script below its instance', 'script-fall', replace(/(vrrp_script[^}]*\})(.*)/s, '$2\n$1'), { scripts: [] }],
@@ -398,4 +397,29 @@ describe('a command that controls keepalived', () => {
     'is not mistaken for: %s',
     (command) => expect(importCommand(command)).toEqual([]),
   );
+});
+
+describe('a line that keepalived reads in an unexpected way', () => {
+  it('is a loss if a no-break space hides it', () => {
+    const { config, lost } = importSample('fail-open', (text) => text.replace('lb_algo', '\u00a0lb_algo'));
+    expect([config.services[0].scheduler, lost]).toEqual(['wlc', ['\u00a0lb_algo rr']]);
+  });
+
+  it('is named with its value if it is an invalid VRID', () => {
+    const { notes } = importText('vrrp_instance one {\ninterface eth0\nvirtual_router_id ID\n}');
+    expect(notes).toContainEqual(
+      expect.objectContaining({ kind: 'lost', at: { file: 'lb1.conf', line: 3 }, what: 'virtual_router_id ID' }),
+    );
+  });
+
+  it.each([
+    [':staff', 'staff'],
+    [':', undefined],
+  ])('has the group in `script_user ops %s`', (word, group) => {
+    const { config } = importSample(
+      'script-user-default',
+      (text) => `global_defs {\nscript_user ops ${word}\n}\n${text}`,
+    );
+    expect([config.scripts[0].user, config.scripts[0].group]).toEqual(['ops', group]);
+  });
 });

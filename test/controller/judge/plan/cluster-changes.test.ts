@@ -68,7 +68,7 @@ describe("the cluster's changes", () => {
     const config = loadExampleTopology('full');
     // These values are the operator's own, follow from other values, or have no effect with the other settings.
     const exempt =
-      /\.ssh\.|^\.inventory|\.family$|\.source$|\.kind$|perDirector\.\w+\.name$|speakers\.\d\.interface$|multicastGroup$|transmitFrom$|\.tunnel\.|realservers\.\d\.address$/;
+      /\.ssh\.|^\.inventory|\.family$|\.source$|\.kind$|perDirector\.\w+\.name$|speakers\.\d\.interface$|multicastGroup$|transmitFrom$|\.tunnel\.|shareGroup$|realservers\.\d\.address$/;
     const unnamed = listMutations(config, '').filter(
       ([path, mutated]) =>
         !exempt.test(path) &&

@@ -14,6 +14,7 @@ services:
   c: { listen: 10.9.0.1:82, mode: dr, sorry: { address: 10.0.0.99, mode: nat } }
 #! 11:35: services.a.mode: NAT cannot work on an announced VIP, because a reply need not pass the director that translated the request (expected mode dr or tun, or a VIP of a VRRP instance)
 #! 12:57: services.b.only_when_master: the service would never be active, because an announced VIP has no MASTER (expected no `only_when_master`)
+#! 13:6: warning: services.c: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 13:74: services.c.sorry.mode: NAT cannot work on an announced VIP, because a reply need not pass the director that translated the request (expected mode dr or tun, or a VIP of a VRRP instance)
 --- # a director as realserver
 cluster: a
@@ -149,4 +150,5 @@ services:
 #! 14:51: warning: services.b.slow_start: with `slow_start`, the directors can choose different realservers, so a connection that moves to another director can be reset (expected the default, on an announced VIP)
 #! 14:51: warning: services.b.slow_start: `slow_start` is not gradual with scheduler mh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 14:65: warning: services.b.on_fail: with the removal of failed realservers, the directors can choose different realservers, so a connection that moves to another director can be reset (expected the default, on an announced VIP)
+#! 14:65: warning: services.b.on_fail: `on_fail` has no effect without `checks`
 #! 15:52: warning: services.c.persistence: a new client's connections can reach different directors, which can choose different realservers until they have synced (expected the scheduler mh without the flag `port`, and no netmask)

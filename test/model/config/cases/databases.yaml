@@ -103,6 +103,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 scripts: { leader: { run: [/usr/local/bin/is-leader] } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2], track: { processes: [{ name: postgres, role: true, on_fail: hand_over }] } } }
+#! 3:20: warning: scripts.leader: the script never runs, because nothing tracks it (expected `track: { scripts: [leader] }` in a VRRP instance or an announcement)
 #! 4:108: vrrp.one.track.processes[0].role: `hand_over` would leave the VIPs on a director without the role (expected no `on_fail` in this entry)
 --- # one writer on a VIP that another program holds
 cluster: a

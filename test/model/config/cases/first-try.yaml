@@ -198,7 +198,7 @@ services:
     weight: 3
     interval: 2s
 #! 12:5: services.http.weight: unknown key 'weight' (expected the key `weight` under services.http.realservers, as in `realservers: [{ name: NAME, weight: 10 }]`)
-#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
+#! 13:5: services.http.interval: unknown key 'interval' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, shares, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director)
 --- # a typing error that is also a word of keepalived keeps its suggestion
 cluster: c
 directors:
@@ -206,7 +206,7 @@ directors:
 realservers:
   web1: { rip: 192.0.2.21 }
 group: {}
-#! 6:1: group: unknown key 'group' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'groups'?)
+#! 6:1: group: unknown key 'group' (expected one of cluster, extends, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'groups'?)
 --- # the example of a shape is shown once
 cluster: c
 directors:

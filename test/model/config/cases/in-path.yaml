@@ -17,6 +17,7 @@ services:
 #! 7:71: services.r.checks[1]: the check has `via: vip`, but the service has no listener for udp (expected one of 10.0.0.9:82/tcp)
 #! 8:52: services.s.checks[0]: the check has `via: vip`, but the service has no listener for tcp (expected one of 10.0.0.9:53/udp)
 #! 8:100: services.s.checks[2]: a UDP check with `via: vip` requires `expect` or `require_reply`: otherwise the check passes even when nothing is listening (expected `expect: REPLY`, where REPLY is the start of the expected reply, or `require_reply: true`)
+#! 9:6: warning: services.t: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 9:76: services.t.sorry.checks[0]: `via: vip` cannot be used: director lb1 is the sorry server or a NAT realserver of this service (expected via: rip)
 --- # check marks that IPVS would treat as client traffic
 cluster: a

@@ -35,6 +35,7 @@ services:
 #! 6:53: services.a.checks[0]: the tcp check needs a port, because the service listens on several ports or on port 0 (any port) (expected `port: NUMBER` in the check)
 #! 7:78: services.b.realservers[0].port: mode dr cannot translate port 200-299 to 200 (expected mode: nat; alternatively, remove `port` from the realserver)
 #! 8:77: services.c.checks[1]: the check has `via: vip`, but the service has no listener for port 400/tcp (expected one of 10.0.0.9:300-399/tcp)
+#! 9:6: warning: services.d: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 9:81: services.d.sorry.checks[0]: the tcp check needs a port, because the service listens on a port range (expected `port: NUMBER` in the check)
 --- # external marks
 cluster: a

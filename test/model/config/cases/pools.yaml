@@ -10,6 +10,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, sorry: { address: 10.0.0.22 } } }
+#! 5:17: warning: services.db: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:68: warning: services.db.sorry.address: the sorry server is also the realserver db2 of this service, so it gets connections all the time (expected for a standby, `realservers: [db1, { name: db2, standby: true }]` and no `sorry`)
 --- # a sorry server that is a realserver with weight 0
 cluster: a
@@ -17,12 +18,14 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, realservers: [db1, { name: db2, weight: 0 }], sorry: { address: 10.0.0.22 } } }
+#! 5:17: warning: services.db: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 --- # a sorry server without the VIP
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, realservers: [db1], sorry: { address: 10.0.0.22 } } }
+#! 5:17: warning: services.db: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:88: warning: services.db.sorry.address: lvsctl does not put the VIP 10.0.0.9 on db2, because it is only the sorry server; without the VIP, it drops the requests (expected for a standby, `realservers: [db1, { name: db2, standby: true }]` and no `sorry`)
 --- # a sorry server with a role
 cluster: a
@@ -30,6 +33,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, sorry: { address: 10.0.0.30, checks: [{ tcp: 80, role: true }] } } }
+#! 5:17: warning: services.db: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:105: services.db.sorry.checks[0].role: a sorry server cannot have a role (expected a realserver with `standby: true` in place of the sorry server)
 --- # fo with equal weights
 cluster: a
@@ -70,6 +74,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, realservers: [{ name: db1, standby: true }] } }
+#! 5:17: warning: services.db: the service has no checks, so no standby takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:86: services.db.realservers[0].standby: all realservers of the service are standbys, so they would always serve (expected at least one realserver without `standby`)
 --- # fail_back without a standby
 cluster: a
@@ -84,6 +89,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, scheduler: dh, realservers: [db1, { name: db2, standby: true }] } }
+#! 5:17: warning: services.db: the service has no checks, so no standby takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:106: services.db.realservers[1].standby: scheduler dh without fallback refuses the clients whose hash selects a waiting standby (expected another scheduler)
 --- # reset under a scheduler without fallback
 cluster: a
@@ -91,6 +97,8 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, scheduler: dh, on_fail: { action: reset } } }
+#! 5:61: warning: services.db.scheduler: scheduler dh hashes the VIP, so one realserver gets all traffic (expected the scheduler mh, which hashes the client's address)
+#! 5:74: warning: services.db.on_fail: `on_fail` has no effect without `checks`
 #! 5:84: services.db.on_fail.action: scheduler dh without fallback refuses the clients whose hash selects a failed realserver, because `action: reset` keeps that realserver in the table with weight 0 (expected on_fail: { action: remove })
 --- # a standby with clients that stay
 cluster: a
@@ -98,6 +106,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, drain: { persistent: wait }, realservers: [db1, { name: db2, standby: true }] } }
+#! 5:17: warning: services.db: the service has no checks, so no standby takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:88: warning: services.db.drain.persistent: with `drain.persistent: wait`, persistent clients stay on a standby after the fail-back (expected drain: { persistent: move })
 --- # resets with clients that stay
 cluster: a
@@ -105,6 +114,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { action: reset }, fail_back: { connections: reset }, realservers: [db1, { name: db2, standby: true }] } }
+#! 5:17: warning: services.db: the service has no checks, so no standby takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:88: services.db.drain.persistent: with `drain.persistent: wait`, persistent clients stay on a standby after the fail-back (expected drain: { persistent: move })
 #! 5:115: services.db.on_fail.action: with `drain.persistent: wait`, persistent clients would stay on a failed realserver, because `action: reset` keeps it in the table with weight 0 (expected action: remove, or drain: { persistent: move })
 --- # wrong values
@@ -145,6 +155,7 @@ directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } 
 vrrp: { one: { vrid: 1, vips: [10.0.0.9], prefer: [lb1, lb2] } }
 realservers: { db1: { rip: 10.0.0.21 }, db2: { rip: 10.0.0.22 } }
 services: { db: { listen: 10.0.0.9:80, mode: dr, fail_back: { after: 1m }, per_director: { lb2: { realservers: [db1, { name: db2, standby: true }] } } } }
+#! 5:17: warning: services.db: on lb2: the service has no checks, so no standby takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 --- # slow start with each kind of scheduler
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } } }
@@ -168,8 +179,12 @@ services:
 #! 8:69: warning: services.sed.slow_start: `slow_start` is not gradual, because scheduler sed sends short connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 9:67: warning: services.nq.slow_start: `slow_start` is not gradual, because scheduler nq sends short connections to the first idle realserver, whatever its weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 10:71: warning: services.twos.slow_start: `slow_start` is not gradual, because scheduler twos gives up to twice its share to a realserver that has no closed connections (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 11:51: warning: services.rr.scheduler: scheduler rr ignores the weights, and treats all above 0 alike (expected the scheduler wrr)
 #! 11:67: warning: services.rr.slow_start: `slow_start` has no effect, because scheduler rr treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 12:51: warning: services.lc.scheduler: scheduler lc ignores the weights, and treats all above 0 alike (expected the scheduler wlc)
 #! 12:67: warning: services.lc.slow_start: `slow_start` has no effect, because scheduler lc treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
+#! 13:51: warning: services.dh.scheduler: scheduler dh ignores the weights, and treats all above 0 alike (expected the scheduler mh)
+#! 13:51: warning: services.dh.scheduler: scheduler dh hashes the VIP, so one realserver gets all traffic (expected the scheduler mh, which hashes the client's address)
 #! 13:67: warning: services.dh.slow_start: `slow_start` has no effect, because scheduler dh treats all weights above 0 alike (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 14:67: warning: services.fo.slow_start: `slow_start` is not gradual, because scheduler fo sends all connections to the highest weight (expected the scheduler wlc or wrr; alternatively, remove `slow_start`)
 #! 15:67: warning: services.sh.slow_start: `slow_start` is not gradual with scheduler sh, because a weight rises in steps of 1, and web1 has weight 1 (expected weights of at least 10, or the scheduler wlc or wrr; alternatively, remove `slow_start`)

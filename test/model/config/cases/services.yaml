@@ -48,7 +48,7 @@ services:
   z: { listen: 10.0.0.9:82, mode: dr }
 #! 6:53: services.x.realservers[0]: realserver web1 (2001:db8::1) is not in the same address family as 10.0.0.9 (expected a realserver address in the address family of the service)
 #! 6:53: services.x.realservers[0]: realserver web2 (2001:db8::2) is not in the same address family as 10.0.0.9 (expected a realserver address in the address family of the service)
-#! 7:6: services.y: the service has no realservers (expected at least one realserver in the address family of the service)
+#! 7:6: warning: services.y: the service has no realservers (expected at least one realserver in the address family of the service)
 #! 8:6: warning: services.z: all realservers have weight 0, so the service accepts no connections
 --- # GRE with and without a checksum on one realserver
 cluster: a
@@ -85,6 +85,8 @@ services:
   w: { listen: 10.0.0.9:83, mode: dr, scheduler: dh }
   v: { listen: 10.0.0.9:84, mode: dr, scheduler: { name: rr, flags: [port], fallback: true } }
 #! 5:72: services.x.scheduler.fallback: scheduler mh without fallback refuses the clients whose hash selects a failed realserver, because `action: quiesce` keeps that realserver in the table with weight 0 (expected fallback: true, or on_fail: { action: remove })
+#! 6:90: warning: services.y.on_fail: `on_fail` has no effect without `checks`
+#! 7:63: warning: services.z.on_fail: `on_fail` has no effect without `checks`
 #! 7:73: services.z.on_fail.action: scheduler dh without fallback refuses the clients whose hash selects a failed realserver, because `action: quiesce` keeps that realserver in the table with weight 0 (expected on_fail: { action: remove })
 #! 9:69: services.v.scheduler.flags: scheduler rr does not support the 'port' flag (expected the scheduler sh or mh)
 #! 9:87: services.v.scheduler.fallback: scheduler rr does not support `fallback` (expected the scheduler sh or mh)
@@ -97,8 +99,12 @@ services:
   y: { listen: 10.0.0.9:81, mode: dr, on_fail: { after: 30s } }
   z: { listen: 10.0.0.9:82, mode: dr, scheduler: dh, on_fail: { after: 30s } }
   w: { listen: 10.0.0.9:83, mode: dr, scheduler: { name: mh, fallback: false }, on_fail: { action: remove, after: 30s } }
+#! 5:48: warning: services.x.on_fail: `on_fail` has no effect without `checks`
+#! 6:48: warning: services.y.on_fail: `on_fail` has no effect without `checks`
 #! 6:57: warning: services.y.on_fail.after: the delay set in `after` has no effect with `action: quiesce`, which sets weight 0 immediately (expected action: remove, or more `retries` in the checks)
+#! 7:63: warning: services.z.on_fail: `on_fail` has no effect without `checks`
 #! 7:72: services.z.on_fail.after: a failed realserver has weight 0 during the delay set in `after`, and scheduler dh without fallback refuses its clients (expected no `after`)
+#! 8:90: warning: services.w.on_fail: `on_fail` has no effect without `checks`
 #! 8:115: services.w.on_fail.after: a failed realserver has weight 0 during the delay set in `after`, and scheduler mh without fallback refuses its clients (expected `fallback: true` for the scheduler; alternatively, remove `after` from `on_fail`)
 --- # persistent clients would stay on a failed realserver
 cluster: a
@@ -108,7 +114,9 @@ services:
   x: { listen: 10.0.0.9:80, mode: dr, persistence: 5m, drain: { persistent: wait } }
   y: { listen: 10.0.0.9:81, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { action: quiesce } }
   z: { listen: 10.0.0.9:82, mode: dr, persistence: 5m, drain: { persistent: wait }, on_fail: { after: 30s } }
+#! 6:94: warning: services.y.on_fail: `on_fail` has no effect without `checks`
 #! 6:104: services.y.on_fail.action: with `drain.persistent: wait`, persistent clients would stay on a failed realserver, because `action: quiesce` only sets its weight to 0 (expected action: remove, or drain: { persistent: move })
+#! 7:94: warning: services.z.on_fail: `on_fail` has no effect without `checks`
 #! 7:103: services.z.on_fail.after: with `drain.persistent: wait`, persistent clients would stay on the failed realserver during the delay set in `after` (expected drain: { persistent: move }; alternatively, remove `after` from `on_fail`)
 --- # persistent services with different drain modes
 cluster: a
@@ -119,6 +127,7 @@ services:
   y: { listen: 10.0.0.9:81, mode: dr, persistence: 5m, drain: { persistent: wait } }
   z: { listen: 10.0.0.9:82, mode: dr, drain: { persistent: wait } }
 #! 6:77: services.y.drain.persistent: `drain.persistent` is 'wait' here but 'move' in service x (expected the same `drain.persistent` value in all persistent services, because one kernel setting controls it for all services)
+#! 7:60: warning: services.z.drain.persistent: `drain.persistent` has no effect without `persistence`
 --- # checks that cannot work
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
@@ -188,6 +197,7 @@ cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }
 realservers: { web1: { rip: 10.0.0.2 } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, sorry: { address: 127.0.0.1, mode: nat } } }
+#! 4:19: warning: services.http: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 4:70: services.http.sorry.address: NAT to the loopback address 127.0.0.1 does not work (expected `sorry: local` for a sorry server that runs on the director)
 --- # an error in one service does not hide errors in another
 cluster: a
@@ -197,7 +207,7 @@ services:
   x: { listen: 10.0.0.9:80, mode: drr, persistance: 5m }
   y: { listen: 10.0.0.99:80, mode: dr }
 #! 5:35: services.x.mode: 'drr' is not valid here (expected one of dr, nat, tun; did you mean 'dr'?)
-#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
+#! 5:40: services.x.persistance: unknown key 'persistance' (expected one of listen, fwmark, mode, source_nat, ftp, tunnel, scheduler, one_packet, persistence, realservers, shares, checks, start, on_fail, one_writer, fail_back, slow_start, drain, quorum, fail_open, sorry, notify, only_when_master, per_director; did you mean 'persistence'?)
 #! 6:16: services.y.listen: 10.0.0.99 is not a VIP of any VRRP instance or director (expected an address listed under `vips` of an instance, an announcement or a director, or in `external_vips` if something else holds it; did you mean '10.0.0.9'?)
 --- # unreachable sorry servers and an unreachable quorum
 cluster: a
@@ -209,11 +219,16 @@ services:
   z: { listen: 10.0.0.9:82, mode: dr, sorry: { address: 10.0.0.3, port: 82 }, quorum: { weight: 2 } }
   w: { listen: 10.0.0.9:83, mode: dr, sorry: { address: "2001:db8::3", mode: nat } }
   v: { listen: 10.0.0.9:0, mode: dr, persistence: { timeout: 1m }, sorry: { address: 10.0.0.3, checks: [{ tcp: true }, { tcp: 80 }] } }
+#! 5:6: warning: services.x: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 5:57: warning: services.x.sorry.address: the sorry server is also the realserver web1 of this service, so it gets connections all the time (expected for a standby, `realservers: [{ name: web1, standby: true }]` and no `sorry`)
 #! 5:77: warning: services.x.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 2 + 1, but all realservers together have only 2
+#! 6:6: warning: services.y: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 6:73: services.y.sorry.port: mode dr cannot translate the port to 8080 (expected mode: nat; alternatively, remove `port` from the sorry server)
 #! 6:89: warning: services.y.quorum: a lost quorum can never be regained: regaining the quorum needs a total weight of 3, but all realservers together have only 2
+#! 7:6: warning: services.z: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
+#! 8:6: warning: services.w: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 8:57: services.w.sorry.address: the sorry server 2001:db8::3 is not in the same address family as 10.0.0.9 (expected a sorry server in the address family of the service)
+#! 9:6: warning: services.v: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 9:105: services.v.sorry.checks[0]: the tcp check needs a port, because the service listens on port 0 (any port) (expected `port: NUMBER` in the check)
 --- # separate IPv4 and IPv6 services are valid
 cluster: a
@@ -223,6 +238,7 @@ services:
   four: { listen: 10.0.0.9:80, mode: dr }
   six: { listen: "[2001:db8::9]:80", mode: dr, sorry: local }
   nat: { listen: "[2001:db8::9]:81", mode: nat, persistence: { timeout: 5m, netmask: 64 } }
+#! 6:8: warning: services.six: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 --- # mismatched address families
 cluster: a
 directors: { lb1: { dip: { eth1: [10.0.0.1, "2001:db8::1"] }, vips: [10.0.0.9, "2001:db8::9"] } }
@@ -237,6 +253,7 @@ services:
 #! 5:33: services.both.listen[1]: the service mixes IPv4 and IPv6 listeners (expected a separate service for each address family)
 #! 6:56: services.four.realservers[0]: realserver six (2001:db8::2) is not in the same address family as 10.0.0.9 (expected a realserver address in the address family of the service)
 #! 7:62: services.six.realservers[0]: realserver web1 (10.0.0.2) is not in the same address family as 2001:db8::9 (expected a realserver address in the address family of the service)
+#! 8:10: warning: services.sorry: the service has no checks, so no sorry server takes over when a realserver fails (expected `checks`, such as `checks: [tcp]`)
 #! 8:68: services.sorry.sorry.address: the sorry server 10.0.0.3 is not in the same address family as 2001:db8::9 (expected a sorry server in the address family of the service)
 #! 9:21: services.marked.listen: a service with `fwmark` cannot mix IPv4 and IPv6 listeners (expected a separate service for each address family)
 --- # link-local addresses

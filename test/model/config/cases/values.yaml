@@ -25,9 +25,9 @@ directrs: { lb1: { dip: { eth1: 10.0.0.1 } } }
 relservers: { web1: { rip: 10.0.0.2 } }
 vrpp: { public: { vrid: 1, vips: [10.0.0.9], prefer: [lb1] } }
 services: { http: { listen: 10.0.0.9:80, mode: dr, realservers: [web1] } }
-#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'directors'?)
-#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'realservers'?)
-#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'vrrp'?)
+#! 2:1: directrs: unknown key 'directrs' (expected one of cluster, extends, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'directors'?)
+#! 3:1: relservers: unknown key 'relservers' (expected one of cluster, extends, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'realservers'?)
+#! 4:1: vrpp: unknown key 'vrpp' (expected one of cluster, extends, include, ssh, inventory, firewall, directors, realservers, groups, scripts, vrrp, bgp, external_vips, sync_groups, sync, masquerade, ipvs, alerts, metrics, check_defaults, retry_refused, self_drain, dns, services; did you mean 'vrrp'?)
 --- # invalid numbers
 cluster: 5
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, ssh: { port: 70000 } } }
@@ -109,6 +109,7 @@ scripts:
 alerts: { webhook: { url: "https://x.example", headers: { authorization: "Bearer ${env:T}" } } }
 #! 2:18: ssh.identity: '${env:KEY}' contains a secret reference, which this key does not support; if you mean the literal text ${, write $${ (expected a path)
 #! 5:27: scripts.s.run[2]: 'echo ${HOME}' contains a secret reference, which this key does not support; if you mean the literal text ${, write $${ (expected a string or a number)
+#! 6:6: warning: scripts.t: the script never runs, because nothing tracks it (expected `track: { scripts: [t] }` in a VRRP instance or an announcement)
 #! 7:74: alerts.webhook.headers.authorization: the value mixes a secret reference with other text; a reference such as ${env:NAME} must be the whole value (expected a secret: ${env:NAME}, ${file:path}, ${cmd:command} or a literal string)
 --- # invalid commands
 cluster: a
@@ -121,6 +122,7 @@ scripts:
 #! 4:14: scripts.a.run[0]: 'pgrep nginx' is not the name of a program (expected each argument as its own list item, or the whole command as a string)
 #! 5:14: scripts.b.run[0]: 'bin/pgrep' is not an absolute path (expected an absolute path, or the name of a program in the PATH)
 #! 6:13: scripts.c.run: a list is not valid here (expected a command: a list of a program and its arguments, or a string that a shell runs; for example, `run: [/usr/bin/pgrep, nginx]`)
+#! 7:6: warning: scripts.d: the script never runs, because nothing tracks it (expected `track: { scripts: [d] }` in a VRRP instance or an announcement)
 --- # invalid checks
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 }, vips: [10.0.0.9] } }

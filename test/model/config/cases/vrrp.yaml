@@ -43,7 +43,7 @@ vrrp: { one: { vrid: 1, vips: [10.0.0.3, 10.0.0.1], prefer: [lb1, lb2] } }
 #! 2:68: directors.lb2.dip.eth1: 10.0.0.1 is already the address of lb1
 #! 3:54: realservers.web2.rip: 10.0.0.3 is already the address of web1
 #! 4:32: vrrp.one.vips[0]: 10.0.0.3 cannot be a VIP: it is the address of realserver web2
-#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an unused address; alternatively, give priority 255 (address owner) to the director that has this address)
+#! 4:42: vrrp.one.vips[1]: 10.0.0.1 cannot be a VIP: it is the address of director lb2 (expected an unused address; or `vips: []` if a cloud delivers to each director's own address; or priority 255 (address owner) for this director)
 --- # an address owner with priority 255
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1 } }, lb2: { dip: { eth1: 10.0.0.2 } } }

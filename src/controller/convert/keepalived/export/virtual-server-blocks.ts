@@ -7,6 +7,10 @@ import type { Listener } from '../../../../model/config/listen-address-schema.ts
 import { getServiceFamily } from '../../../../model/config/listeners.ts';
 import { DEFAULT_FAIL_OPEN_SHARE } from '../../../../model/config/schema/virtual-service.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../../model/config/virtual-service.ts';
+import { listKernelServices, toDestinationId, toIpvsTunnel } from '../../../../model/table/desired-table.ts';
+import { buildHealthyTable, removesFailed } from '../../../../model/table/healthy-table.ts';
+import { destinationKey } from '../../../../model/table/ipvs.ts';
+import { buildSorryDestinations, keepsSorryServer } from '../../../../model/table/sorry-server.ts';
 import { formatNetmask } from '../../ipvsadm/format-rules.ts';
 import { getDefaultServiceName } from '../service-name.ts';
 import { buildCheckerBlock, buildTimingLines } from './checker-blocks.ts';
@@ -60,10 +64,17 @@ function buildVirtualServerBlock(
   listener: Listener | undefined,
   unsupported: UnsupportedSettings,
 ): ConfNode {
-  const { name, realservers, quorum, notify, onFail, start } = service;
+  const { name, realservers, quorum, notify, start } = service;
   const timing = realservers.flatMap(({ checks }) => checks)[0]?.timing ?? null;
   const path = `services.${name}`;
   const write = createKeyWriter(SERVICE_KEYWORDS, service, path, unsupported);
+  const own = service.mark === null && listener !== undefined ? { ...service, listen: [listener] } : service;
+  const keepsFailed = service.onFail.action === 'quiesce' && !removesFailed(own);
+  unsupported.addIf(
+    service.sorry?.kind === 'host' && service.sorry.quiesce !== keepsFailed,
+    `${path}.sorry.quiesce`,
+    'keepalived keeps the realservers at weight 0 beside the sorry server only, and always, if it also keeps a failed one',
+  );
   return [
     `virtual_server ${head}`,
     [
@@ -76,13 +87,13 @@ function buildVirtualServerBlock(
       ...includeIf(service.onlyWhenMaster && service.mark === null, 'ha_suspend'),
       ...includeIf(start === 'down', 'alpha'),
       ...write('quorum.on_stop'),
-      ...includeIf(onFail.action === 'quiesce', 'inhibit_on_failure'),
+      ...includeIf(keepsFailed, 'inhibit_on_failure'),
       ...write(),
       ...includeIf(quorum.hysteresis > 0, `hysteresis ${quorum.hysteresis}`),
       ...unsupported.formatCommand('quorum_up', quorum.up, notify, `${path}.quorum.up`),
       ...unsupported.formatCommand('quorum_down', quorum.down, notify, `${path}.quorum.down`),
-      ...buildSorryLines(service, listener),
-      ...realservers.flatMap((own) => (own.standby ? [] : [buildRealServerBlock(own, service, listener, unsupported)])),
+      ...buildSorryLines(service, service.mark === null ? (listener?.port ?? 0) : 0),
+      ...listWeighted(own).map((destination) => buildRealServerBlock(destination, service, listener, unsupported)),
     ],
   ];
 }
@@ -114,16 +125,25 @@ function buildPersistenceLines(service: ServiceConfig): string[] {
   ];
 }
 
-function buildSorryLines(service: ServiceConfig, listener: Listener | undefined): readonly ConfNode[] {
-  const { sorry, mode } = service;
-  if (sorry === null) return [];
-  const port = listener?.port ?? 0;
-  if (sorry.kind === 'local') return [`sorry_server ${getServiceFamily(service) === 6 ? '::1' : '127.0.0.1'} ${port}`];
-  return [
-    `sorry_server ${sorry.address} ${sorry.port ?? port}`,
-    ...includeIf(sorry.mode !== mode, `sorry_server_lvs_method ${sorry.mode.toUpperCase()}`),
-    ...includeIf(sorry.keep === true, 'sorry_server_inhibit'),
-  ];
+function buildSorryLines(service: ServiceConfig, listenerPort: number): readonly ConfNode[] {
+  return buildSorryDestinations(service, listenerPort, toIpvsTunnel(service)).flatMap(({ address, port, forward }) => [
+    `sorry_server ${address} ${port}`,
+    ...includeIf(forward !== service.mode, `sorry_server_lvs_method ${forward.toUpperCase()}`),
+    ...includeIf(keepsSorryServer(service), 'sorry_server_inhibit'),
+  ]);
+}
+
+/** Returns the realservers with the weights that the agent gives them while they serve. keepalived has no standbys. */
+function listWeighted(service: ServiceConfig): DestinationConfig[] {
+  const { oneWriter: _, ...others } = service;
+  const realservers = service.realservers.filter(({ standby }) => !standby);
+  const [table] = buildHealthyTable({ ...others, realservers, sorry: null });
+  const weights = new Map(table?.destinations.map((own) => [destinationKey(own), own.weight]));
+  const port = listKernelServices(service)[0]?.port ?? 0;
+  return realservers.map((own) => ({
+    ...own,
+    weight: weights.get(destinationKey(toDestinationId(service, own, port))) ?? 0,
+  }));
 }
 
 function buildRealServerBlock(
@@ -198,9 +218,9 @@ function reportServiceSettings(service: ServiceConfig, unsupported: UnsupportedS
     'keepalived cannot drain; it immediately deletes a realserver that is removed from its configuration',
   );
   unsupported.addIf(
-    sorry?.kind === 'host' && sorry.quiesce !== (service.onFail.action === 'quiesce'),
-    `${path}.sorry.quiesce`,
-    'keepalived keeps the realservers at weight 0 beside the sorry server only, and always, with `on_fail: { action: quiesce }`',
+    service.shares !== undefined,
+    `${path}.shares`,
+    'exported as weights, which give these shares only while all realservers serve; the quorum counts these weights',
   );
   report();
 }

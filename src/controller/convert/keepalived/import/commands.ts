@@ -56,9 +56,13 @@ function toCommand(words: readonly string[], at: Origin): Draft {
   return values(onlySearchesPath ? words.slice(1) : words, at);
 }
 
-/** Parses `USER [GROUP]` into an owner: an entry whose value has the keys `user` and `group`. */
-export function parseUser([name, group]: readonly string[], at: Origin | null): Entry | null {
+/**
+ * Parses `USER [:][GROUP]` into an owner: an entry whose value has the keys `user` and `group`. The colon asks for the
+ * user's supplementary groups (keepalived.conf(5)).
+ */
+export function parseUser([name, groupWord]: readonly string[], at: Origin | null): Entry | null {
   if (name === undefined) return null;
+  const group = groupWord?.replace(/^:/, '') || undefined;
   return entry('owner', map(entry('user', name, at), group === undefined ? null : entry('group', group, at)), at);
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { suggestName } from '../../../../model/config/suggest-name.ts';
+import { describeLimit } from '../../../../model/input-limits.ts';
 import type { Origin } from '../../editable-yaml-tree.ts';
 import { CHECKER_GRAMMAR, type Grammar, needsValue, VRRP_GRAMMAR } from './grammar.ts';
 import type { ImportNotes } from './import-notes.ts';
@@ -30,6 +31,10 @@ export function formatStatement({ words, block }: Statement): string {
   return `${shown.join(' ')}${block === null ? '' : ' { … }'}`;
 }
 
+/** One misplaced brace can make keepalived ignore hundreds of lines of a file that is in use. */
+const MAX_IGNORED_LINES = 2_000;
+const TOO_MANY_IGNORED = `keepalived would ignore ${describeLimit(MAX_IGNORED_LINES, 'lines')}`;
+
 /** Never throws: a syntax error becomes a note of kind `wrong`. */
 export function parseStatements(file: SourceFile, environment: ConfEnvironment, notes: ImportNotes): Statement[] {
   const lines = preprocess(file, environment, notes).flatMap(({ text, at }) =>
@@ -41,8 +46,13 @@ export function parseStatements(file: SourceFile, environment: ConfEnvironment, 
     new BlockParser(lines, CHECKER_GRAMMAR, VRRP_GRAMMAR),
   ];
   const statements = new Map(readers.flatMap((reader) => [...reader.parseFile()]));
+  let ignoredLines = 0;
   for (const [index, line] of lines.entries()) {
     if (readers.some(({ used }) => used.has(line))) continue;
+    if (!/^[{}]$/.test(line.text) && ++ignoredLines > MAX_IGNORED_LINES) {
+      notes.add('wrong', line.at, 'this file', TOO_MANY_IGNORED);
+      return [];
+    }
     const block = readers
       .map(({ ignored }) => ignored.get(line))
       .reduce((kept, found) => (found?.owner ? found : (kept ?? found)));
@@ -150,16 +160,21 @@ function reportIgnoredLine(line: Statement, block: Block | undefined, opensBrace
   if (text === '{' || text === '}') return;
   const keyword = block?.owner?.words[0];
   const isMisplaced = /^(vrrp_instance|virtual_server|real_server)$/.test(words[0] ?? '');
+  // The line looks right, so its author cannot know that it has no effect.
+  const hasPastedSpace = /\s/.test(words[0] ?? '');
   const suggestion = isMisplaced ? null : suggestName(words[0] ?? '', block?.grammar.keys() ?? []);
+  const advice = suggestion === null ? 'check the braces before it' : `did you mean ${suggestion}?`;
   const reason = [
     `keepalived also ignores this line, because it has no such keyword ${keyword ? `in ${keyword}` : 'at the top level'}`,
     ...(keyword && opensBrace && !isMisplaced ? [`the closing brace after it ends the ${keyword} block`] : []),
-    /^\s/.test(text)
-      ? 'it starts with a no-break space'
-      : suggestion === null
-        ? 'check the braces before it'
-        : `did you mean ${suggestion}?`,
+    hasPastedSpace ? 'replace its no-break spaces with plain ones' : advice,
   ];
   // The operator is unlikely to know that a whole instance or server has no effect, so the import must not just pass.
-  notes.add(isMisplaced ? 'lost' : 'decide', at, formatStatement(line), reason.join('; '), 'unknown-keyword');
+  notes.add(
+    isMisplaced || hasPastedSpace ? 'lost' : 'decide',
+    at,
+    formatStatement(line),
+    reason.join('; '),
+    'unknown-keyword',
+  );
 }

@@ -5,7 +5,7 @@ import type { Entry, Origin } from '../../editable-yaml-tree.ts';
 import type { HmacSettings } from './auth-hmac-block.ts';
 import { type Authentication, resolveAuthentication } from './authentication-block.ts';
 import type { ImportNotes } from './import-notes.ts';
-import type { Statement } from './statement-parser.ts';
+import { formatStatement, type Statement } from './statement-parser.ts';
 import type { KeepalivedSyncGroup } from './sync-group-block.ts';
 import { type KeepalivedTracker, mergeGroupTrackers, removeOwnerWeights, removeWeights } from './track-blocks.ts';
 import { chooseVirtualInterfaceName } from './use-vmac.ts';
@@ -54,7 +54,9 @@ export function parseInstance(
   const state = readInstanceBlock(statement, context, notes);
   const { vrid, isStrict } = state;
   if (vrid === undefined) {
-    notes.add('lost', at, `vrrp_instance ${name}`, 'the instance has no virtual_router_id');
+    const invalid = statement.block?.findLast(({ words }) => words[0] === 'virtual_router_id');
+    if (invalid === undefined) notes.add('lost', at, `vrrp_instance ${name}`, 'the instance has no virtual_router_id');
+    else notes.add('lost', invalid.at, formatStatement(invalid), `vrrp_instance ${name} needs a number from 1 to 255`);
     return undefined;
   }
   const family = state.family ?? 4;

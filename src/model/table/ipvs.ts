@@ -2,7 +2,7 @@
  * Value types for IPVS: services, destinations, counters and table changes. A service in the kernel is identified
  * either by protocol, address and port, or by a firewall mark (ipvsadm(8)). The netlink encoding is in ipvs-codec.ts.
  */
-import { type Address, type Family, formatEndpoint, getFamily } from '../../model/address.ts';
+import { type Address, compareAddresses, type Family, formatEndpoint, getFamily } from '../address.ts';
 
 export type ServiceId =
   | {
@@ -152,3 +152,11 @@ export function serviceKey(id: ServiceId): string {
 export function destinationKey({ address, port }: DestinationId): string {
   return formatEndpoint(address, port);
 }
+
+/** The order in which all directors add the destinations of an announced mh service. */
+export function compareDestinations(left: IpvsDestination, right: IpvsDestination): number {
+  return compareAddresses(left.address, right.address) || left.port - right.port;
+}
+
+/** The weights from which the kernel builds an mh table, by destination key. */
+export type HashWeights = ReadonlyMap<string, number>;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
-import { buildDesiredTable } from '../../../src/agent/table/desired-table.ts';
 import { listFwmarkRules } from '../../../src/agent/table/fwmark-rules.ts';
-import type { RealserverHealth } from '../../../src/agent/table/table-inputs.ts';
-import { serviceKey } from '../../../src/agent/wire/ipvs.ts';
-import { storedConfig } from '../stored-config-fixture.ts';
+import { buildDesiredTable } from '../../../src/model/table/desired-table.ts';
+import { serviceKey } from '../../../src/model/table/ipvs.ts';
+import type { RealserverHealth } from '../../../src/model/table/table-inputs.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
+import { storedConfig } from '../../agent/stored-config-fixture.ts';
 
 const topology = (service: string, mode = 'dr', listen = "'10.77.1.100:80'"): string => `
 cluster: test

@@ -1,9 +1,9 @@
 /** Builds the destination for the sorry server, which replaces the realservers when the service loses quorum. Does no I/O. */
 
-import { type Address, type Family, parseAddress } from '../../model/address.ts';
-import { getServiceFamily } from '../../model/config/listeners.ts';
-import type { DestinationConfig, Mode, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { createDestination, type IpvsDestination, type Tunnel } from '../wire/ipvs.ts';
+import { type Address, type Family, parseAddress } from '../address.ts';
+import { getServiceFamily } from '../config/listeners.ts';
+import type { DestinationConfig, Mode, ServiceConfig } from '../config/virtual-service.ts';
+import { createDestination, type IpvsDestination, type Tunnel } from './ipvs.ts';
 
 /**
  * Builds the IPVS destination for the sorry server of a service. A sorry server on the director itself is a loopback

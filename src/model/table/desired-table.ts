@@ -3,28 +3,30 @@
  * Does no I/O. table-diff.ts compares the result with the kernel's table.
  */
 
-import type { Config } from '../../model/config/config.ts';
-import { waitsForPersistentClients } from '../../model/config/drain-policy.ts';
-import type { Listener } from '../../model/config/listen-address-schema.ts';
-import { getServiceFamily } from '../../model/config/listeners.ts';
-import { resetsConnections } from '../../model/config/roles-and-standbys.ts';
-import { getWeightScale, HASHING_SCHEDULERS } from '../../model/config/scheduler-traits.ts';
-import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { getDestinationLabel } from '../../model/destination-label.ts';
-import { findOverride } from '../overrides/weight-override.ts';
+import type { Config } from '../config/config.ts';
+import { waitsForPersistentClients } from '../config/drain-policy.ts';
+import type { Listener } from '../config/listen-address-schema.ts';
+import { getServiceFamily } from '../config/listeners.ts';
+import { resetsConnections } from '../config/roles-and-standbys.ts';
+import { getRampSteps, getWeightScale, HASHING_SCHEDULERS } from '../config/scheduler-traits.ts';
+import type { DestinationConfig, ServiceConfig } from '../config/virtual-service.ts';
+import { getDestinationLabel } from '../destination-label.ts';
+import { decideWeight, type Traits } from './destination-weight.ts';
 import {
+  compareDestinations,
   createDestination,
   type DestinationId,
   destinationKey,
+  type HashWeights,
   type IpvsDestination,
   type IpvsService,
   type ServiceId,
   type Tunnel,
-} from '../wire/ipvs.ts';
-import { decideWeight } from './destination-weight.ts';
-import { compareDestinations, type HashWeights } from './hash-table-plan.ts';
+} from './ipvs.ts';
+import { divideShares, getShares, isIdle } from './shares.ts';
 import { addSorryServer, buildSorryDestinations, type DestinationLists, keepsSorryServer } from './sorry-server.ts';
 import type { ServicePolicy, TableInputs } from './table-inputs.ts';
+import { findOverride } from './weight-override.ts';
 
 export interface DesiredService {
   /** The name of the service in the topology. */
@@ -42,6 +44,8 @@ export interface DesiredService {
   readonly suspects?: readonly IpvsDestination[];
   /** The factor between the operator's weights and those of `destinations`. Absent if it is 1. */
   readonly weightScale?: number;
+  /** With `shares`: the factors that replace `weightScale`, by destination key. */
+  readonly destinationScales?: Readonly<Record<string, number>>;
   /**
    * True for a fwmark service that receives UDP traffic. This field is needed because the ID of a fwmark service does
    * not show the protocol.
@@ -129,7 +133,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     policy.isSorryActive ? 'active' : keepsSorryServer(service) ? 'kept' : 'absent',
   );
   const resets = entries.resets.filter((own) => destinations.includes(own));
-  const { suspects, scale } = entries;
+  const { suspects, scale, destinationScales } = entries;
   const awaitsResult =
     destinations.every(({ weight }) => weight === 0) &&
     service.realservers.some(
@@ -139,7 +143,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     name: service.name,
     service: toIpvsService(service, id),
     destinations,
-    ...describeHashing(service, port, destinations, inputs),
+    ...describeHashing(service, port, destinations, inputs, destinationScales),
     ...(service.scheduler === 'wlc' && service.slowStartMs > 0 && { fullWeights: entries.fullWeights }),
     removed,
     ...(resets.length > 0 && { resets }),
@@ -147,6 +151,7 @@ function buildDesiredService(service: ServiceConfig, id: ServiceId, port: number
     ...(awaitsResult && { awaitsResult }),
     ...(service.oneWriter && destinations.some(({ weight }) => weight > 0) && { hasWriter: true }),
     ...(scale > 1 && { weightScale: scale }),
+    ...(service.shares && { destinationScales }),
     ...(id.kind === 'mark' && listProtocols(service).includes('udp') ? { marksUdp: true } : {}),
     drain: { timeoutMs: service.drain.timeoutMs, waitForPersistent: service.drain.persistent === 'wait' },
   };
@@ -158,28 +163,30 @@ function describeHashing(
   port: number,
   destinations: readonly IpvsDestination[],
   inputs: TableInputs,
+  scales: RealserverEntries['destinationScales'],
 ): Partial<DesiredService> {
   if (service.announced && service.scheduler === 'mh')
     return {
       destinations: destinations.toSorted(compareDestinations),
-      hashWeights: listHashWeights(service, port, inputs),
+      hashWeights: new Map(
+        service.realservers.map((own) => {
+          const key = destinationKey({ address: own.address, port });
+          return [key, Math.round(getHashWeight(service, own, inputs) * (scales[key] ?? 1))];
+        }),
+      ),
     };
   if (!HASHING_SCHEDULERS.includes(service.scheduler)) return {};
   return { hashOrder: service.realservers.map((own) => destinationKey(toDestinationId(service, own, port))) };
 }
 
-function listHashWeights(service: ServiceConfig, port: number, { overrides, wallMs }: TableInputs): HashWeights {
-  return new Map(
-    service.realservers.map(({ name, address, weight }) => [
-      destinationKey({ address, port }),
-      findOverride(overrides, name, service.name, wallMs)?.weight || weight,
-    ]),
-  );
+function getHashWeight(service: ServiceConfig, own: DestinationConfig, { overrides, wallMs }: TableInputs): number {
+  return findOverride(overrides, own.name, service.name, wallMs)?.weight || own.weight;
 }
 
 interface RealserverEntries extends DestinationLists, Record<'resets' | 'suspects', readonly IpvsDestination[]> {
   readonly fullWeights: ReadonlyMap<string, number>;
   readonly scale: number;
+  readonly destinationScales: Readonly<Record<string, number>>;
 }
 
 function buildRealserverEntries(
@@ -194,10 +201,13 @@ function buildRealserverEntries(
   const resets: IpvsDestination[] = [];
   const suspects: IpvsDestination[] = [];
   const fullWeights = new Map<string, number>();
-  const [isSticky, scale] = [hasStickyClients(service, id), getWeightScale(service)];
+  const shares = getShares(service, inputs.overrides, inputs.wallMs);
+  const traits = { isSticky: hasStickyClients(service, id), scale: getWeightScale(service), shares };
+  const scales = scaleToShares(service, inputs, policy, traits);
   for (const destination of service.realservers) {
     if (destination.unused) continue;
-    const { weight, fullWeight, fate } = decideWeight(service, destination, inputs, policy, { isSticky, scale });
+    const own = { ...traits, scale: scales.get(destination) ?? traits.scale };
+    const { weight, fullWeight, fate } = decideWeight(service, destination, inputs, policy, own);
     if (fate === 'leaving') continue;
     const entry = toIpvsDestination(service, destination, port, weight);
     if (fullWeight !== undefined) fullWeights.set(destinationKey(entry), fullWeight);
@@ -205,7 +215,33 @@ function buildRealserverEntries(
     if (fate === 'reset') resets.push(entry);
     if (fate === 'suspect') suspects.push(entry);
   }
-  return { destinations, removed, resets, suspects, fullWeights, scale };
+  const destinationScales = Object.fromEntries(
+    scales.entries().map(([own, scale]) => [destinationKey(toDestinationId(service, own, port)), scale]),
+  );
+  return { destinations, removed, resets, suspects, fullWeights, scale: traits.scale, destinationScales };
+}
+
+/**
+ * Returns the factor for each weight, so that a group keeps its share while its realservers fail or are drained. With a
+ * hashing scheduler, the factors ignore both, because new weights would move the clients of the other realservers.
+ */
+function scaleToShares(
+  service: ServiceConfig,
+  inputs: TableInputs,
+  policy: ServicePolicy,
+  traits: Traits,
+): ReadonlyMap<DestinationConfig, number> {
+  if (service.shares === undefined) return new Map();
+  const weigh = (own: DestinationConfig): number => {
+    if (HASHING_SCHEDULERS.includes(service.scheduler) && !own.standby)
+      return isIdle(own, traits.shares) ? 0 : getHashWeight(service, own, inputs);
+    const { weight, fullWeight = weight } = decideWeight(service, own, inputs, policy, { ...traits, scale: 1 });
+    return fullWeight;
+  };
+  const all = service.realservers.map((own) => [own, own.unused ? 0 : weigh(own)] as const);
+  const serving = new Map(all.filter(([, weight]) => weight > 0));
+  const divided = [...divideShares(serving, traits.shares)];
+  return new Map(divided.map(([own, weight]) => [own, (weight * getRampSteps(service)) / (serving.get(own) ?? 1)]));
 }
 
 /** Without `listen`, the marked packets can have any protocol. */

@@ -1,11 +1,13 @@
 /** Decides the weight of one destination, and what happens to its connections. Does no I/O. */
-import { hasRoleCheck } from '../../model/config/roles-and-standbys.ts';
-import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import { getDestinationLabel } from '../../model/destination-label.ts';
-import { findOverride } from '../overrides/weight-override.ts';
+
+import { hasRoleCheck } from '../config/roles-and-standbys.ts';
+import type { DestinationConfig, ServiceConfig } from '../config/virtual-service.ts';
+import { getDestinationLabel } from '../destination-label.ts';
+import { getShares, isIdle, type Shares } from './shares.ts';
 import { computeRampedWeight } from './slow-start.ts';
 import { quiescesRealservers } from './sorry-server.ts';
 import type { RealserverHealth, ServicePolicy, TableInputs } from './table-inputs.ts';
+import { findOverride } from './weight-override.ts';
 
 export interface DestinationWeight {
   readonly weight: number;
@@ -20,10 +22,12 @@ export interface DestinationWeight {
   readonly fate?: 'removed' | 'leaving' | 'reset' | 'suspect';
 }
 
-interface Traits {
+export interface Traits {
   /** Whether clients keep using a realserver with weight 0. */
   readonly isSticky: boolean;
+  /** The factor between the operator's weight and the kernel's. With shares, it can be a fraction. */
   readonly scale: number;
+  readonly shares: Shares;
 }
 
 const UNUSED = { weight: 0 };
@@ -33,12 +37,12 @@ export function decideWeight(
   destination: DestinationConfig,
   { getHealth, overrides, wallMs, defersReset }: TableInputs,
   policy: ServicePolicy,
-  { isSticky, scale }: Traits,
+  { isSticky, scale, shares }: Traits,
 ): DestinationWeight {
   const name = getDestinationLabel(service, destination);
   if (policy.isSuperseded(name)) return { weight: 0, fate: 'reset' };
   const health = getHealth(service.name, name);
-  const override = findOverride(overrides, destination.name, service.name, wallMs)?.weight;
+  const override = findSetWeight(service, destination, { overrides, wallMs }, shares);
   const isDrained = override === 0;
   const isAlive = isUp(service, health) || policy.isFailOpen(name);
   const failAction = (): 'reset' | 'removed' | undefined =>
@@ -52,8 +56,18 @@ export function decideWeight(
   if (policy.isSorryActive) return yieldToSorryServer(service, isDrained);
   if (!isAlive || policy.isWaiting(name)) return UNUSED;
   if (policy.isSuspect(name)) return { weight: 0, fate: 'suspect' };
-  if (override !== undefined) return { weight: override * scale };
-  return ramp((health.weight ?? destination.weight) * scale, policy.servedMs(name), service);
+  if (override !== undefined) return { weight: Math.round(override * scale) };
+  return ramp(Math.round((health.weight ?? destination.weight) * scale), policy.servedMs(name), service);
+}
+
+/** Returns the weight that replaces the configured one: that of an override, or 0 in a group with 0%. */
+export function findSetWeight(
+  service: ServiceConfig,
+  destination: DestinationConfig,
+  { overrides, wallMs }: Pick<TableInputs, 'overrides' | 'wallMs'>,
+  shares = getShares(service, overrides, wallMs),
+): number | undefined {
+  return isIdle(destination, shares) ? 0 : findOverride(overrides, destination.name, service.name, wallMs)?.weight;
 }
 
 function isUp({ start }: ServiceConfig, { verdict, lacksRole }: RealserverHealth): boolean {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, inject, it } from 'vitest';
-import { computeRampedWeight, estimateServedMs } from '../../../src/agent/table/slow-start.ts';
+import { computeRampedWeight, estimateServedMs } from '../../../src/model/table/slow-start.ts';
 
 const PARAMETERS = { seed: inject('seed'), numRuns: inject('soak') ? 20_000 : 1_000 };
 const weights = fc.integer({ min: 0, max: 65_535 });

@@ -1,8 +1,8 @@
 /** What the desired IPVS table depends on, besides the configuration. */
 
-import type { DestinationConfig, ServiceConfig } from '../../model/config/virtual-service.ts';
-import type { Override } from '../overrides/weight-override.ts';
-import type { ServiceEntry } from '../wire/ipvs.ts';
+import type { DestinationConfig, ServiceConfig } from '../config/virtual-service.ts';
+import type { ServiceEntry } from './ipvs.ts';
+import type { Override } from './weight-override.ts';
 
 /** The combined check result of one realserver in one service. */
 export interface RealserverHealth {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Override } from '../../../src/agent/overrides/weight-override.ts';
-import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/agent/table/desired-table.ts';
-import type { ServicePolicy } from '../../../src/agent/table/table-inputs.ts';
-import { destinationKey } from '../../../src/agent/wire/ipvs.ts';
-import { storedConfig, webTopology } from '../stored-config-fixture.ts';
+import { buildDesiredTable, DEFAULT_POLICY } from '../../../src/model/table/desired-table.ts';
+import { destinationKey } from '../../../src/model/table/ipvs.ts';
+import type { ServicePolicy } from '../../../src/model/table/table-inputs.ts';
+import type { Override } from '../../../src/model/table/weight-override.ts';
+import { storedConfig, webTopology } from '../../agent/stored-config-fixture.ts';
 
 const SERVES: ServicePolicy = { ...DEFAULT_POLICY, servedMs: () => 0, isSorryActive: true };
 const DRAINED: Override = {
