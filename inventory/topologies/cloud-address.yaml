@@ -12,7 +12,7 @@ scripts:
 vrrp:
   public:
     vrid: 51
-    vips: [10.77.9.100]
+    vips: [10.77.9.100]                                # or [], if the packets arrive at each director's own address
     prefer: [lb1, lb2]
     track: { scripts: [{ name: app, on_fail: hand_over }] }
     notify:

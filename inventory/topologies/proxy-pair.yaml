@@ -11,7 +11,7 @@ directors:
     sysctl: { net.ipv4.ip_nonlocal_bind: 1 }
 
 scripts:
-  proxy: { run: [curl, -fsS, --http0.9, "http://127.0.0.1:8404/health"], interval: 2s }
+  proxy: { run: [curl, -fsS, --http0.9, "http://127.0.0.1:8008/health"], interval: 2s }
 
 vrrp:
   public:

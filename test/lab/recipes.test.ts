@@ -1,17 +1,20 @@
 /**
  * Applies each template of `lvsctl init`, and runs the two failure tests of its recipe. The applications are Debian's,
- * except that nginx plays the Kubernetes API server, and a small program plays the cloud provider.
+ * except that nginx plays the Kubernetes API server, socat plays the QUIC, mail and syslog servers, and a small program
+ * plays the cloud provider.
  */
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { run } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
 import { SILENT_PROGRESS } from '../../vm-lab/progress.ts';
+import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
-import { installFile, sh } from './cluster-commands.ts';
+import { installFile, sendRequests, sh } from './cluster-commands.ts';
 import { hidePatroniApi, startPatroni } from './databases/patroni.ts';
 import { startGalera, startSentinel } from './databases/sentinel-and-galera.ts';
 import { HOSTS, LONG, VIP } from './databases/steps.ts';
@@ -47,6 +50,200 @@ describe('nat', () => {
     await recipe.repair(first);
     expect(await recipe.ask()).toBe(second);
     await recipe.losePower('lb1', second);
+  });
+});
+
+/** Runs a shell script as a unit that a recipe can stop and start. */
+async function startServer(lab, host, unit, script) {
+  await installFile(lab, host, `/usr/local/bin/${unit}.sh`, script);
+  await installFile(
+    lab,
+    host,
+    `/etc/systemd/system/${unit}.service`,
+    `[Service]\nExecStart=/bin/sh /usr/local/bin/${unit}.sh\n`,
+  );
+  await sh(lab, host, `systemctl daemon-reload && systemctl start ${unit}`);
+}
+
+describe('blue-green', () => {
+  const recipe = setUpRecipe('blue-green');
+  const URL = `http://${VIP}/`;
+  const succeed = async (...args) => {
+    const { exitCode, all } = await recipe.cli(...args);
+    expect(exitCode, all).toBe(0);
+    return all;
+  };
+  const setGroups = (groups) =>
+    recipe.edit('inventory.yaml', (text) => {
+      const { all } = parse(text);
+      for (const [name, hosts] of Object.entries(groups))
+        all.children[name] = {
+          hosts: Object.fromEntries(hosts.map((host) => [host, { lan: `10.77.1.2${host.at(-1)}` }])),
+        };
+      return stringify({ all });
+    });
+  const count = () => sendRequests(recipe.lab(), URL, 200);
+  const near = (expected) => expect.toSatisfy((found) => Math.abs(found - expected) <= 3);
+
+  async function withoutFailure(work) {
+    const traffic = startRequests(recipe.lab(), URL, { intervalMs: 50, timeoutMs: 5000 });
+    await traffic.until(({ succeeded }) => succeeded > 10, 30_000);
+    await work();
+    const { succeeded, causes } = await traffic.stop();
+    console.log(`blue-green: ${succeeded} requests succeeded`);
+    expect(causes).toEqual({});
+  }
+
+  it('keeps the shares without a realserver, and without the MASTER', LONG, async () => {
+    await recipe.apply();
+    expect(await count()).toEqual({ web1: near(90), web2: near(90), web3: near(20) });
+    await recipe.fault();
+    await recipe.waitFor('web2|web2,web3');
+    await expect.poll(count, { timeout: 30_000 }).toEqual({ web2: near(180), web3: near(20) });
+    await recipe.repair();
+    await recipe.losePower('lb1', 'web1,web2(,web3)?');
+  });
+
+  it('shifts a tenth and then all traffic without a failed request', LONG, async () => {
+    await withoutFailure(() => succeed('weight', 'blue', '100%'));
+    expect(await count()).toEqual({ web1: near(100), web2: near(100) });
+    await withoutFailure(() => succeed('weight', 'green', '10%'));
+    expect(await count()).toEqual({ web1: near(90), web2: near(90), web3: near(20) });
+    await withoutFailure(async () => {
+      await succeed('doctor');
+      await succeed('weight', 'green', '100%');
+      await succeed('maintain', 'blue', '--run', 'systemctl restart nginx', '--min-healthy', '0s');
+      await succeed('failover');
+    });
+    expect(await count()).toEqual({ web3: 200 });
+    await withoutFailure(() => succeed('weight', 'green', '--reset'));
+  });
+
+  it('follows the groups of the inventory, and drains a host that leaves', LONG, async () => {
+    const lab = recipe.lab();
+    const groups =
+      'groups:\n  blue: { inventory: blue, rip_from: lan }\n  green: { inventory: green, rip_from: lan }\n';
+    await recipe.edit('topology.yaml', (text) =>
+      text.replace(/^realservers:\n(?: .*\n)+/m, '').replace(/^groups:\n(?: .*\n)+/m, groups),
+    );
+    await setGroups({ blue: ['web1', 'web2'], green: ['web3'] });
+    await succeed('plan');
+
+    await setGroups({ green: [] });
+    expect(await recipe.cli('apply', '--yes')).toMatchObject({
+      exitCode: 3,
+      all: expect.stringContaining('1 of the 1 realservers of group green'),
+    });
+
+    await setGroups({ blue: ['web1'], green: ['web3'] });
+    const held = startLongLivedConnections(lab, URL, { connections: 10 });
+    const countOpen = async () => Number(await sh(lab, 'web2', `ss -Htn state established src ${VIP} | wc -l`));
+    await expect.poll(countOpen, { timeout: 30_000 }).toBeGreaterThan(0);
+    await withoutFailure(async () => {
+      const applied = succeed('apply', '--yes');
+      await recipe.waitFor('web1(,web3)?');
+      await expect.poll(() => sh(lab, 'lb1', 'ipvsadm -Ln'), { timeout: 60_000 }).toMatch(/10.77.1.22:80 +Route +0 /);
+      expect(await countOpen()).toBeGreaterThan(0);
+      expect((await held.stop()).held.filter(({ cut }) => cut !== undefined)).toEqual([]);
+      await applied;
+    });
+    expect(await count()).toEqual({ web1: near(180), web3: near(20) });
+
+    await setGroups({ green: ['web3', 'web2'] });
+    await withoutFailure(() => succeed('apply', '--yes'));
+    expect(await count()).toEqual({ web1: near(180), web2: near(10), web3: near(10) });
+  });
+});
+
+describe('https-quic', () => {
+  const recipe = setUpRecipe('https-quic', FOUR);
+  const ask = (address) =>
+    recipe.ask(`curl -kfs -m 2 'https://${address}/'; echo | socat -t 1 - 'UDP:${address}:443' | grep .`);
+  const VIP6 = '[fd77:1::100]';
+
+  it('keeps a client on one server for both protocols, in both families', LONG, async () => {
+    for (const host of ['web1', 'web2'])
+      await startServer(
+        recipe.lab(),
+        host,
+        'quic',
+        `sysctl -q net.ipv4.ip_nonlocal_bind=1 net.ipv6.ip_nonlocal_bind=1
+socat UDP4-RECVFROM:443,bind=${VIP},fork SYSTEM:'read _; hostname' &
+socat 'UDP6-RECVFROM:443,bind=${VIP6},fork' SYSTEM:'read _; hostname'`,
+      );
+    await recipe.apply();
+    const first = await ask(VIP);
+    expect([first, await ask(VIP6)]).toEqual(Array(2).fill(expect.stringMatching(/^web[12]$/)));
+    const other = first === 'web1' ? 'web2' : 'web1';
+    await recipe.fault(first);
+    for (const address of [VIP, VIP6]) await recipe.waitFor(other, () => ask(address));
+    await recipe.repair(first);
+    await recipe.losePower('lb1', first, () => ask(VIP));
+    await recipe.waitFor('web[12]', () => ask(VIP6));
+  });
+});
+
+describe('mail', () => {
+  const recipe = setUpRecipe('mail', FOUR);
+  const SESSION = `printf '220 %s\\r\\n' "$(hostname)"
+while read -r word _; do case $word in QUIT*) printf '221 bye\\r\\n'; exit ;; *) printf '250 ok\\r\\n' ;; esac; done`;
+  const ask = () =>
+    recipe.ask(
+      `for port in 25 465 587 993; do echo QUIT | socat -t 2 - TCP:${VIP}:$port,connect-timeout=2 | grep -o 'web.' || exit; done`,
+    );
+
+  it('keeps a client on one server for all ports', LONG, async () => {
+    for (const host of ['web1', 'web2']) {
+      await installFile(recipe.lab(), host, '/usr/local/bin/session', SESSION);
+      await startServer(
+        recipe.lab(),
+        host,
+        'postfix',
+        `for port in 25 465 587 993; do socat TCP-LISTEN:$port,reuseaddr,fork 'EXEC:sh /usr/local/bin/session' & done; wait`,
+      );
+    }
+    await recipe.apply();
+    await sh(recipe.lab(), 'client', `${recipe.request} -fs -m 5`);
+    const first = await ask();
+    expect(first).toMatch(/^web[12]$/);
+    await recipe.fault(first);
+    const second = await recipe.waitFor(first === 'web1' ? 'web2' : 'web1', ask);
+    await recipe.repair(first);
+    await recipe.losePower('lb1', second, ask);
+  });
+});
+
+describe('syslog', () => {
+  const recipe = setUpRecipe('syslog', FOUR);
+
+  /** Sends ten messages from one port, and names the servers that have got some. */
+  async function ask() {
+    const lab = recipe.lab();
+    for (const host of ['web1', 'web2']) await sh(lab, host, ': >/run/messages');
+    await sh(lab, 'client', `seq 10 | ${recipe.request.replace(/ test$/, '')}`);
+    const counts = await Promise.all(
+      ['web1', 'web2'].map((host) => sh(lab, host, "grep -ao '<13>' /run/messages | wc -l")),
+    );
+    return counts.map(Number).join();
+  }
+
+  it('spreads the messages of one sender, which the default scheduler would not do', LONG, async () => {
+    for (const host of ['web1', 'web2'])
+      await startServer(
+        recipe.lab(),
+        host,
+        'rsyslog',
+        'socat -u UDP-RECV:514 OPEN:/run/messages,creat,append & socat -u TCP-LISTEN:514,reuseaddr,fork /dev/null',
+      );
+    await recipe.apply();
+    await recipe.waitFor('5,5', ask);
+    await recipe.fault();
+    await recipe.waitFor('0,10', ask);
+    await recipe.repair();
+    await recipe.losePower('lb1', '5,5', ask);
+    await recipe.edit('topology.yaml', (text) => text.replace(/ *scheduler: wrr\n/, ''));
+    expect(await recipe.apply()).toContain('scheduler wlc sends all datagrams to one realserver');
+    expect(await ask()).toMatch(/^(10,0|0,10)$/);
   });
 });
 
@@ -99,7 +296,7 @@ setTimeout(() => { console.log(ended); process.exit(); }, Number(process.argv[1]
     });
 
     it('stops the moves with an alarm if the probe needs a free connection', LONG, async () => {
-      await limitProxies('frontend health\n  bind 127.0.0.1:8404\n  monitor-uri /health\n');
+      await limitProxies('frontend health\n  bind 127.0.0.1:8008\n  monitor-uri /health\n');
       const diagnose = () => recipe.cli('doctor');
       // A restart makes the agents forget the failover of the first test.
       for (const host of PAIR) await sh(recipe.lab(), host, 'systemctl restart lvs-agent');
@@ -314,8 +511,11 @@ describe('dns', () => {
     await ensureHostPackages(SILENT_PROGRESS, { dig: 'bind9-dnsutils' });
     for (const host of ['web1', 'web2']) {
       const zone = `local-zone: "." static\n  local-data: 'example.com. TXT "${host}"'`;
-      const config = `${recipe.settings}  access-control: 10.77.0.0/16 allow\n  ${zone}\n`;
+      const own = toLabAddresses(recipe.settings).replace('.21', `.2${host.at(-1)}`);
+      const config = `${own}  access-control: 10.77.0.0/16 allow\n  ${zone}\n`;
       await installFile(recipe.lab(), host, '/etc/unbound/unbound.conf', config);
+      // The stub of systemd-resolved has this address.
+      await startServer(recipe.lab(), host, 'stub', 'socat -u UDP-RECV:53,bind=127.0.0.53 /dev/null');
       await sh(recipe.lab(), host, 'systemctl start unbound');
     }
     await recipe.apply();

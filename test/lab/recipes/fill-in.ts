@@ -7,6 +7,7 @@ export function toLabAddresses(text) {
   return text
     .replaceAll('192.0.2.', '10.77.1.')
     .replaceAll('198.51.100.', '10.77.2.')
+    .replaceAll('2001:db8::', 'fd77:1::')
     .replaceAll('203.0.113.', '10.77.9.');
 }
 

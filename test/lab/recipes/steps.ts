@@ -1,5 +1,5 @@
 /** Follows one section of docs/recipes.md in a fresh lab. The commands and configuration lines come from that page. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -70,6 +70,8 @@ export function setUpRecipe(template, labOptions) {
   return {
     lab,
     request,
+    /** Changes topology.yaml or inventory.yaml. */
+    edit: async (name, change) => writeFile(join(cwd, name), change(await readFile(join(cwd, name), 'utf8'))),
     /** The lines that the recipe adds to the application's configuration. */
     settings: /```text\n(.*?)```/s.exec(section)?.[1],
     cli,

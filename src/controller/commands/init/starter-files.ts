@@ -4,11 +4,12 @@ import type { Template } from './templates.ts';
 
 export const SCHEMA_FILE = 'topology.schema.json';
 
-/** The addresses are reserved for documentation (RFC 5737), so a file that was not edited reaches no real host. */
+/** The addresses are reserved for documentation (RFC 5737 and 3849), so a file that was not edited reaches no real host. */
 const PLACEHOLDERS: readonly (readonly [inLab: string, inTemplate: string])[] = [
   ['10.77.1.', '192.0.2.'],
   ['10.77.2.', '198.51.100.'],
   ['10.77.9.', '203.0.113.'],
+  ['fd77:1::', '2001:db8::'],
   ['eth1', 'eth0'],
   ['eth2', 'eth1'],
   ['/index.html', '/'],
@@ -17,6 +18,7 @@ const PLACEHOLDERS: readonly (readonly [inLab: string, inTemplate: string])[] = 
 const SECTION_COMMENTS: Readonly<Record<string, string>> = {
   directors: "The hosts that hold the virtual IP addresses (VIPs). `dip` has each host's interfaces and own addresses.",
   realservers: "The backend servers. `rip` is the server's own address. A higher `weight` brings more connections.",
+  groups: 'Named sets of realservers.',
   scripts: 'Commands that test the application on each director. Exit code 0 means that it works.',
   vrrp: 'The VIPs, which move between the directors. Each `vrid` (1 to 255) must be unique on its network.',
   sync_groups: 'These instances are always MASTER on the same director.',
