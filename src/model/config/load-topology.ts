@@ -196,5 +196,8 @@ function formatMergedTopology(root: Raw): string {
     first.tree.anchor = first.anchor;
     return { ...tree, alias: first.anchor };
   };
-  return formatYaml(convert(root));
+  if (root.kind !== 'map') return formatYaml(convert(root));
+  const order = Object.keys(topology.keys);
+  const sections = [...root.entries].toSorted(([a], [b]) => order.indexOf(a) - order.indexOf(b));
+  return formatYaml(convert({ ...root, entries: new Map(sections) }));
 }

@@ -1,7 +1,9 @@
 /** Parses a task's module arguments and validates them against the module's argument table before the playbook runs. */
+
 import { toAnsibleValue } from '../../../model/config/parser/ansible-values.ts';
 import { describeNode, type Raw, type RawScalar } from '../../../model/config/parser/yaml-node-tree.ts';
 import { suggestName } from '../../../model/config/suggest-name.ts';
+import { hasTooManyErrors } from '../../../model/config/validation-problem.ts';
 import { coerceArgument, isDecimalMode } from '../definition/coerce-argument.ts';
 import type { Module } from '../definition/module.ts';
 import type { ModuleArgument } from '../definition/module-argument.ts';
@@ -102,6 +104,7 @@ function resolveArgumentName({ arguments: table }: Module, key: string): string 
 }
 
 function reportUnknownArgument(source: SourceFile, module: Module, key: string, value: Raw): void {
+  if (hasTooManyErrors(source.findings)) return;
   const names = Object.keys(module.arguments);
   const expected = names.length === 0 ? 'none' : `one of ${names.join(', ')}`;
   reportErrorAtKey(

@@ -168,6 +168,7 @@ export function checkKeys(source: SourceFile, raw: RawMap, known: readonly strin
 }
 
 function reportUnknownKey(source: SourceFile, raw: RawMap, key: string, known: readonly string[]): void {
+  if (hasTooManyErrors(source.findings)) return;
   const value = raw.entries.get(key) as Raw;
   const short = key.replace(/^\w+\.\w+\./, '');
   const hint = Object.hasOwn(UNSUPPORTED_HINTS, short) ? UNSUPPORTED_HINTS[short] : undefined;

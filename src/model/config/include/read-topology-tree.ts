@@ -94,8 +94,12 @@ class TreeReader {
 
   #readBase(item: Raw | undefined, chain: readonly TopologyFile[]): RawMap | undefined {
     const [file] = item === undefined ? [] : this.#load(item, chain, 'extend');
-    const root = file && this.#parseMapping(file, 'an extended file');
-    if (file === undefined || root === undefined) return undefined;
+    if (item === undefined || file === undefined) return undefined;
+    const before = this.#findings.length;
+    const root = this.#parseMapping(file, 'an extended file');
+    if (root === undefined && this.#findings.length === before)
+      this.#findings.push(createNodeError(item, `cannot extend ${file.name}: the file is empty`, null));
+    if (root === undefined) return undefined;
     this.#extendedFiles.push(this.#getName(file.path));
     return this.#combine(root, [...chain, file]);
   }

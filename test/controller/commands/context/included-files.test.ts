@@ -194,6 +194,7 @@ describe('extends', () => {
 
   it.each([
     ['extends: none.yaml', /cannot extend none.yaml: .*no such file/],
+    ['extends: empty.yaml', /cannot extend empty.yaml: the file is empty/],
     ['extends: "*.yaml"', /without a glob/],
     ['extends: [a.yaml]', /expected the path of one file/],
     ['extends: a.yaml', /the files extend each other: main.yaml -> a.yaml -> main.yaml/],
@@ -201,7 +202,7 @@ describe('extends', () => {
     [`include: "${'{a,b}'.repeat(40)}"`, /more than 2,000 alternatives/],
     ['include: "{1..99999999}.yaml"', /more than 2,000 alternatives/],
   ])('refuses %s', async (text, message) => {
-    expect(await listErrors({ 'main.yaml': text, 'a.yaml': 'extends: main.yaml' })).toEqual([
+    expect(await listErrors({ 'main.yaml': text, 'a.yaml': 'extends: main.yaml', 'empty.yaml': '' })).toEqual([
       expect.stringMatching(message),
     ]);
   });
