@@ -267,7 +267,10 @@ describe('a keepalived pair', () => {
       `mkdir -p "$(dirname ${dropIn})"\necho '${settings}' >${dropIn}\nsystemctl daemon-reload`,
     );
     try {
-      await expectRestored(topology, /10\.77\.1\.100|advertisements|several directors/);
+      const since = (await sh(lab(), 'lb2', 'date +%s')).trim();
+      await expectRestored(topology, /receives no advertisements \(IP protocol 112\) from the MASTER/);
+      const log = await sh(lab(), 'lb2', `journalctl -o cat -u lvs-vrrp --since @${since}`);
+      expect(log.match(/to=(BACKUP|MASTER)/g)).toEqual(['to=BACKUP']);
     } finally {
       await runScript(lab(), 'lb2', `rm ${dropIn}\nsystemctl daemon-reload`);
     }

@@ -20,9 +20,10 @@ import { createHostFailure } from '../../reach/host-failure.ts';
 import { buildConfigStep, buildShutdownConfig } from '../../steps/clean-host/agent-shutdown-config.ts';
 import { failHost, reportActivity, runSteps } from '../../steps/run/run.ts';
 import { refreshAgent, waitForAgents } from '../../steps/run/wait-for-agents.ts';
+import { buildJoiningFileStep } from '../../steps/update-directors/join-instances.ts';
 import { applyDirector, waitUntilReady } from '../../steps/update-directors/update-directors.ts';
 import type { Step } from '../../transport/shell/script-step-types.ts';
-import { listUnmovedServices } from './director-state.ts';
+import { getMigrationState, listUnmovedServices } from './director-state.ts';
 import {
   advanceGeneration,
   findSuccessor,
@@ -84,14 +85,19 @@ function chooseTableRetention({ config, migration }: MigrationContext): TableRet
 }
 
 /**
- * Starts the agent. If it will preempt another director, a hold keeps it BACKUP until the relay is in place. The relay
- * cannot start first, because the agent's unit resets the IPVS sysctls.
+ * Starts the agent, which stays BACKUP until it has heard the MASTER. If it will preempt that director, another hold
+ * lasts until the relay is in place. The relay cannot start first, because the agent's unit resets the IPVS sysctls.
  */
 export async function startAgent(context: MigrationContext): Promise<boolean> {
   const { run, host } = context;
   const { steps } = planHostChanges(host.target.wanted, host.facts, buildHostContext(host.facts, run.shared));
   const move = findPreemption(context);
-  const holds = move === null || host.facts.units[AGENT_UNIT]?.active ? [] : [buildStartHoldsStep(move.instances)];
+  const holds = host.facts.units[AGENT_UNIT]?.active
+    ? []
+    : [
+        buildJoiningFileStep(listServedElsewhere(context)),
+        ...(move === null ? [] : [buildStartHoldsStep(move.instances)]),
+      ];
   if (steps.length > 0) {
     reportActivity(run, host, 'starting lvs-agent');
     if (!(await runSteps(run, host, [...holds, ...steps]))) return false;
@@ -107,6 +113,14 @@ export async function startAgent(context: MigrationContext): Promise<boolean> {
   if (!isReady) return false;
   run.emit({ type: 'changed', host: getHostName(host), what: 'lvs-agent is running', changes: [] });
   return true;
+}
+
+/** Lists the director's instances that have a MASTER on another one. An address owner has its VIP without a daemon too. */
+function listServedElsewhere({ config, host, others }: MigrationContext): string[] {
+  const served = others
+    .map((other) => getMigrationState(config, getHostName(other), other.facts))
+    .flatMap(({ speaks, holds }) => (speaks === 'nobody' ? [] : holds));
+  return (host.target.wanted.director?.instances ?? []).map(({ name }) => name).filter((name) => served.includes(name));
 }
 
 function buildStartHoldsStep(instances: readonly string[]): Step {

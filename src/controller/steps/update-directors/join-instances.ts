@@ -85,7 +85,7 @@ function findRunning(core: AgentStateCore | null, { name, vips }: DesiredInstanc
   );
 }
 
-function buildJoiningFileStep(instances: readonly string[]): Step {
+export function buildJoiningFileStep(instances: readonly string[]): Step {
   const content = `${JSON.stringify(instances.map((instance) => ({ instance, since: getSystem().wall() })))}\n`;
   return { name: 'joining', commands: [{ kind: 'write', path: AGENT_PATHS.joining, mode: 0o600, content }] };
 }

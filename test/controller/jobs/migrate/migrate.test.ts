@@ -38,6 +38,19 @@ it('holds an agent that will preempt keepalived until the relay is in place', as
   expect(afterHold.slice(0, 3)).toEqual(['lb2: relay', 'lb1: relay', 'lb1: /v1/release lvsctl migrate']);
 });
 
+it.each(['lb1', 'lb2'] as const)('keeps the new agent on %s BACKUP until it has heard the MASTER', async (name) => {
+  const pair = new MigrationPair();
+  const host = pair.cluster.host(name);
+  const { onConfig } = host;
+  const joining = [];
+  host.onConfig = (given) => {
+    joining.push(...JSON.parse(host.files.get('/var/lib/lvs-agent/joining.json')));
+    onConfig(given);
+  };
+  expect(await pair.migrate(name)).toBe('done');
+  expect(joining).toMatchObject([{ instance: 'public' }]);
+});
+
 describe('migrating the BACKUP', () => {
   it('does not touch the MASTER', async () => {
     const pair = new MigrationPair();
