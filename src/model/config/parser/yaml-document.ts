@@ -86,17 +86,17 @@ export function parseYamlDocument(text: string, dialect: YamlDialect = 'core', p
 const START: Position = { line: 1, column: 1 };
 const MAX_REPORTED_TAGS = 100;
 
-function refuse(finding: RawProblem): YamlDocument {
-  return { root: null, findings: [finding] };
+function refuse(...findings: RawProblem[]): YamlDocument {
+  return { root: null, findings };
 }
 
 function parseMeasuredText(text: string, dialect: YamlDialect, part: YamlPart): YamlDocument {
   const earlyErrors = findEarlyErrors(text);
-  if (earlyErrors.length > 0) return refuse(explainSyntaxErrors(text, earlyErrors));
+  if (earlyErrors.length > 0) return refuse(...explainSyntaxErrors(text, earlyErrors));
   const lines = new LineCounter();
   const options = { lineCounter: lines, prettyErrors: false, logLevel: 'error', uniqueKeys: false } as const;
   const { contents, errors, warnings } = parseDocument(text, options);
-  if (errors.length > 0) return refuse(explainSyntaxErrors(text, errors));
+  if (errors.length > 0) return refuse(...explainSyntaxErrors(text, errors));
   const isAcceptedTag = ({ code, pos }: YAMLError): boolean =>
     dialect === 'inventory' && code === 'TAG_RESOLVE_FAILED' && ANSIBLE_TAGS.has(text.slice(pos[0], pos[1]));
   const findings = warnings

@@ -3,6 +3,7 @@
 import { parseDocument, type YAMLError } from 'yaml';
 import { describeCharacter, findStraySpace } from '../text/pasted-characters.ts';
 import { createErrorAt, findPosition, type RawProblem } from '../validation-problem.ts';
+import { type Block, findNestedValue, listEntries } from './yaml-blocks.ts';
 
 export const VAULT_MESSAGE =
   'content encrypted by ansible-vault is not supported; decrypt it into a file that only you can read';
@@ -21,15 +22,38 @@ const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
 const MARKDOWN_FENCE = /^\s*(?:```|~~~)|\n(?:```|~~~)/;
 
 /**
- * Explains why the text is not YAML. Only the first error is reported, because the parser misreads what follows it.
+ * Explains why the text is not YAML. The parser misreads what follows an error, so each entry of a mapping is parsed
+ * again on its own, and gives at most one error.
  * @param errors - at least one error
  */
-export function explainSyntaxErrors(text: string, errors: readonly YAMLError[]): RawProblem {
+export function explainSyntaxErrors(text: string, errors: readonly YAMLError[]): RawProblem[] {
   const fence = MARKDOWN_FENCE.exec(text);
   if (fence !== null) {
     const message = `this line is a Markdown code fence (${fence[0].trim()}); remove the fences and any text around them`;
-    return createErrorAt(findPosition(text, fence.index + fence[0].length - 3), message);
+    return [createErrorAt(findPosition(text, fence.index + fence[0].length - 3), message)];
   }
+  const separate = text.length < 8 * SAMPLE_LENGTH ? explainEntries(text, { offset: 0, text }, MAX_DEPTH) : [];
+  return separate.length > 1 ? separate : [explainFirstError(text, errors)];
+}
+
+/** Sections, their entries, and the keys of an entry. */
+const MAX_DEPTH = 3;
+const MAX_SYNTAX_ERRORS = 20;
+
+function explainEntries(file: string, mapping: Block, depth: number): RawProblem[] {
+  const problems = Iterator.from(listEntries(mapping)).flatMap((entry) => {
+    const { errors } = parseDocument(entry.text, { prettyErrors: false, uniqueKeys: false });
+    if (errors.length === 0) return [];
+    const value = depth > 1 ? findNestedValue(entry) : undefined;
+    const nested = value ? explainEntries(file, value, depth - 1) : [];
+    if (nested.length > 1) return nested;
+    const problem = explainFirstError(entry.text, errors);
+    return [{ ...problem, line: problem.line + findPosition(file, entry.offset).line - 1 }];
+  });
+  return problems.take(MAX_SYNTAX_ERRORS).toArray();
+}
+
+function explainFirstError(text: string, errors: readonly YAMLError[]): RawProblem {
   const first = errors.reduce((earliest, error) => (error.pos[0] < earliest.pos[0] ? error : earliest));
   const finding = toSyntaxFinding(text, first);
   const colon = (text.split('\n', finding.line).at(-1) ?? '').search(/(?<=^[ -]*\w+)\uff1a/);
