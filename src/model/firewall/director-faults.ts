@@ -48,8 +48,12 @@ export function findBlockedTraffic(
   assessments: readonly Assessment[],
 ): Finding[] {
   const blocked = assessments.filter(
-    ({ verdict, traffic: { service, source, forwarded, protocol, icmpError, isResync } }) =>
-      verdict === 'blocked' && !icmpError && !isResync && (service ?? source ?? forwarded ?? protocol === 'icmpv6'),
+    ({ verdict, traffic: { service, source, forwarded, protocol, icmpError, isResync, isCheck } }) =>
+      verdict === 'blocked' &&
+      !icmpError &&
+      !isResync &&
+      !isCheck &&
+      (service ?? source ?? forwarded ?? protocol === 'icmpv6'),
   );
   const fix = config.firewall === 'manage' ? 'run lvsctl apply' : 'lvsctl plan shows the rules to add';
   const cause = `the firewall (${formatFilter(filter)}) drops ${describeTrafficList(blocked)}`;

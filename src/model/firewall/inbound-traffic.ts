@@ -32,6 +32,8 @@ export interface InboundTraffic {
   readonly icmpError?: { readonly quotedPorts?: readonly [first: number, last: number] };
   /** Set for the traffic of a resync. A firewall that blocks it does not stop an apply. */
   readonly isResync?: true;
+  /** Set for probes on a port of their own. They do not stop an apply either, because their source is only a guess. */
+  readonly isCheck?: true;
   /** Set if the packets answer a request, so that none of them is a SYN. */
   readonly isReply?: true;
   /** The address or network of the peer that sends the traffic. Absent for traffic that anyone may send. */

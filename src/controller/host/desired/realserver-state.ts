@@ -11,6 +11,7 @@ import { getTunnelDevice } from '../../../model/config/local-realservers.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
 import { listIcmpErrorTraffic } from '../../../model/firewall/icmp-error-traffic.ts';
 import { type InboundTraffic, toTrafficPorts } from '../../../model/firewall/inbound-traffic.ts';
+import { listCheckTraffic } from './check-traffic.ts';
 import type { DesiredModule, RealserverNetwork, RealserverVip, ServedListener } from './desired-host.ts';
 import { buildReturnRoute, buildReturnRouteSysctls } from './return-route.ts';
 import {
@@ -59,7 +60,7 @@ export function buildRealserverRequirements(config: Config, realserver: Realserv
     },
     placed: { vips, ...tunnels, returnRoute },
     serves: listServedListeners(services, realserver),
-    inbound: [...requests, ...listIcmpErrorTraffic(requests)],
+    inbound: [...requests, ...listIcmpErrorTraffic(requests), ...listCheckTraffic(config, realserver.name, requests)],
   };
 }
 

@@ -45,11 +45,16 @@ export function listZoneProblems({ inbound }: DesiredHost, facts: HostFacts): Fi
 
 const LARGE_ANSWERS_HANG = 'so large answers hang for clients on a path with a small MTU';
 const PROVIDE = 'Provide what the rules need, and apply again.';
-const IDLE_CONNECTIONS_LOST = 'so a director that returns does not learn the idle connections';
 
 /** Such traffic is only a warning, because it must not stop an upgrade or an urgent change to a cluster that is in use. */
 function isTolerable({ traffic }: Assessment): boolean {
-  return traffic.icmpError !== undefined || traffic.isResync === true;
+  return describeEffect(traffic) !== undefined;
+}
+
+function describeEffect({ icmpError, isResync, isCheck }: Assessment['traffic']): string | undefined {
+  if (isResync) return 'so a director that returns does not learn the idle connections';
+  if (isCheck) return 'so this realserver fails its check and gets no clients';
+  return icmpError && LARGE_ANSWERS_HANG;
 }
 
 function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts): Finding[] {
@@ -59,9 +64,7 @@ function listTolerableWarnings({ inbound, opens }: DesiredHost, facts: HostFacts
     );
     if (!blocked.every(isTolerable)) return [];
     const fix = opens ? PROVIDE : 'Set `firewall: manage` to let lvsctl add the rules.';
-    const byEffect = Map.groupBy(blocked, ({ traffic }) =>
-      traffic.isResync ? IDLE_CONNECTIONS_LOST : LARGE_ANSWERS_HANG,
-    );
+    const byEffect = Map.groupBy(blocked, ({ traffic }) => describeEffect(traffic));
     return [...byEffect].map(([effect, own]) => {
       const code = effect === LARGE_ANSWERS_HANG ? 'host.firewall_blocks_icmp' : 'host.firewall_doubt';
       const cause = `the firewall (${formatFilterName(filter)}) blocks ${describeAll(own)}, ${effect}`;

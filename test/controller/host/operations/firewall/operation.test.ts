@@ -61,6 +61,19 @@ it('only warns if a firewall blocks nothing but the resync', () => {
   ]);
 });
 
+it('warns of a port that only a health check uses, and opens it only for the directors', () => {
+  const desired = buildDesiredHosts(loadExampleTopology('postgres')).find(({ director }) => director === null)!;
+  const facts = freshFacts({
+    firewall: firewallWith('-A INPUT -p icmp -j ACCEPT', '-A INPUT -p tcp -m multiport --dports 302,5432 -j ACCEPT'),
+  });
+  expect(listFirewallProblems(desired, facts)).toEqual([]);
+  expect(messagesOf(listFirewallWarnings(desired, facts))).toEqual([expect.stringMatching(/8008.*fails its check/)]);
+  expect(listAcceptRules({ ...desired, opens: true }, facts).map(({ rule }) => rule)).toEqual([
+    '-s 10.77.1.11 -p tcp --dport 8008 -j ACCEPT',
+    '-s 10.77.1.12 -p tcp --dport 8008 -j ACCEPT',
+  ]);
+});
+
 describe('firewall: manage', () => {
   const closed = freshFacts({ firewall: firewallWith() });
 
