@@ -39,6 +39,7 @@ export class IpvsSettings {
   readonly #tunnel: SyncTunnel;
   /** The configured timeouts at the last reconciliation. */
   #timeouts: Timeouts = { tcpMs: null, tcpFinMs: null, udpMs: null };
+  #kernelTimeouts: IpvsTimeouts | undefined;
   #sync: SyncState | null = null;
   #isSyncBusy = false;
   #hasNoMarks = false;
@@ -67,6 +68,11 @@ export class IpvsSettings {
    */
   get echoError(): string | null {
     return this.#echoError;
+  }
+
+  /** The kernel's timeouts at the last reconciliation. Another program can set those that the topology leaves out. */
+  get kernelTimeouts(): IpvsTimeouts | undefined {
+    return this.#kernelTimeouts;
   }
 
   get isSyncBusy(): boolean {
@@ -182,11 +188,10 @@ export class IpvsSettings {
       configured[key] ?? (this.#timeouts[key] === null ? null : KERNEL_DEFAULT_TIMEOUTS[key]);
     const desired = { tcpMs: getDesired('tcpMs'), tcpFinMs: getDesired('tcpFinMs'), udpMs: getDesired('udpMs') };
     const keys = ['tcpMs', 'tcpFinMs', 'udpMs'] as const;
-    if (keys.some((key) => desired[key] !== null)) {
-      const present = await this.#ipvs.timeouts();
-      const isUpToDate = keys.every((key) => desired[key] === null || desired[key] === present[key]);
-      if (!isUpToDate) await this.#ipvs.setTimeouts(desired);
-    }
+    const present = await this.#ipvs.timeouts();
+    const isUpToDate = keys.every((key) => desired[key] === null || desired[key] === present[key]);
+    if (!isUpToDate) await this.#ipvs.setTimeouts(desired);
+    this.#kernelTimeouts = isUpToDate ? present : await this.#ipvs.timeouts();
     this.#timeouts = configured;
   }
 

@@ -92,6 +92,10 @@ export class SettingsReconciler {
     return this.#settings.sync;
   }
 
+  get kernelTimeouts(): IpvsSettings['kernelTimeouts'] {
+    return this.#settings.kernelTimeouts;
+  }
+
   get isSyncBusy(): boolean {
     return this.#settings.isSyncBusy;
   }

@@ -18,7 +18,7 @@ import { instanceState, type trackerState } from './vrrp-instance-state.ts';
 
 const overrideState = z.object({
   realserver: z.string(),
-  /** The service to which this weight override applies. null means all services. */
+  /** The service to which this manual weight applies. null means all services. */
   service: z.string().nullable(),
   weight: z.number().int(),
   owner: z.string(),
@@ -61,7 +61,7 @@ const exchangeState = z.object({
       heardAt: z.number().nullable(),
       /** The generation (version number) of the peer's configuration. */
       generation: z.number().int().nullable(),
-      /** Whether the peer is reachable and has the same configuration, drains, weight overrides and blocks. */
+      /** Whether the peer is reachable and has the same configuration, drains, manual weights and blocks. */
       agrees: z.boolean(),
     }),
   ),
@@ -181,6 +181,8 @@ export const agentState = z.object({
   bgp: bgpState.optional(),
   /** The services that have never had a healthy realserver on this director. Absent in release 0.1.0. */
   neverServed: z.array(z.string()).optional(),
+  /** The IPVS timeouts in the kernel. Absent without services, and before release 0.39.0. */
+  timeouts: z.object({ tcpMs: z.number(), tcpFinMs: z.number(), udpMs: z.number() }).optional(),
   /**
    * The last known state of IPVS connection sync (`ipvsadm --daemon`). Absent if the director has no peer or runs an
    * older agent.
@@ -239,7 +241,7 @@ export const agentState = z.object({
   /** Absent unless a service has `shares`. */
   shares: z.array(shareState).optional(),
   /**
-   * Why the agent cannot save its drains and weight overrides, for example because the disk is full. They are in
+   * Why the agent cannot save its drains and manual weights, for example because the disk is full. They are in
    * effect, but only in memory. Absent if they are saved.
    */
   overridesWriteError: z.string().optional(),

@@ -68,6 +68,7 @@ export class StateCollector {
         ...(delivered !== undefined && { delivered }),
         services: [...this.#table.build(config, desiredServices, table)],
       },
+      timeouts: settings.kernelTimeouts,
       ...(settings.sync && { sync: { ...settings.sync, unheard: sessions.syncWatch.unheard } }),
       checks: this.#checks.build({ plan: checks.prober.plan, getState, selfDrains, nowMs: clock.now(), toEpochMs }),
       ...(selfDrains.states.length > 0 && { selfDrains: [...selfDrains.states] }),

@@ -1,6 +1,5 @@
 /** The rule of the path verification that looks at the TCP handshakes of real clients on a director. */
 import type { Address } from '../../../model/address.ts';
-import type { Config } from '../../../model/config/config.ts';
 import { KERNEL_DEFAULT_TIMEOUTS } from '../../../model/config/connection-sync.ts';
 import { acceptsPort } from '../../../model/config/listeners.ts';
 import type { DestinationConfig, ServiceConfig } from '../../../model/config/virtual-service.ts';
@@ -17,7 +16,7 @@ const UNSERVED_SECONDS = 5;
 /** How long a command watches the traffic, so that handshakes from before its change do not count. */
 const WATCH_SECONDS = 4;
 
-/** The lifetimes that each packet restarts (ip_vs_proto_tcp.c). The topology can set those of ESTABLISHED and FIN_WAIT. */
+/** The lifetimes that each packet restarts (ip_vs_proto_tcp.c). Those of ESTABLISHED and FIN_WAIT can be set. */
 const LIFETIME_SECONDS: Readonly<Record<string, number>> = { SYN_RECV: 60, CLOSE: 10, CLOSE_WAIT: 60, LAST_ACK: 30 };
 const OTHER_LIFETIME_SECONDS = 120;
 
@@ -50,7 +49,7 @@ export async function findStalledHandshakes(context: PathContext): Promise<PathP
   const judge = async (service: ServiceConfig, destination: DestinationConfig): Promise<PathProblem[]> => {
     const { name, address } = destination;
     const own = selectGroups(byRealserver.get(toKernelAddress(address)) ?? [], service, address);
-    const { total, stalled, unserved } = countHandshakes(config, own);
+    const { total, stalled, unserved } = countHandshakes(context, own);
     if (stalled < MIN_STALLED || rateFault(context, service.name, destination) === 'warning') return [];
     const subject = { service: service.name, realserver: name };
     const path = `through ${director} to ${name} (service ${service.name})`;
@@ -58,7 +57,7 @@ export async function findStalledHandshakes(context: PathContext): Promise<PathP
     if (unserved >= MIN_STALLED) {
       const all = await readAll();
       const maxAge = countsPastTraffic ? getHealthySeconds(context, service.name, name) : WATCH_SECONDS - 1;
-      const failed = countHandshakes(config, selectGroups(all, service, address), maxAge).unserved;
+      const failed = countHandshakes(context, selectGroups(all, service, address), maxAge).unserved;
       const message = `${failed} recent TCP handshakes of clients ${path} failed, and none completed`;
       const hints = [
         `check the return path from ${name} to the clients: its routes, NAT rules and firewall`,
@@ -95,14 +94,14 @@ function selectGroups(groups: readonly EntryGroup[], { listen }: ServiceConfig, 
 
 /** Every state after SYN_RECV shows that an answer arrived. That includes CLOSE, since only an answer causes a reset. */
 function countHandshakes(
-  { ipvs }: Config,
+  { config: { ipvs }, state: { timeouts } }: PathContext,
   groups: readonly EntryGroup[],
   maxAge = Number.POSITIVE_INFINITY,
 ): Handshakes {
   const lifetimes: Readonly<Record<string, number>> = {
     ...LIFETIME_SECONDS,
-    ESTABLISHED: (ipvs.timeoutsMs.tcp ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs) / 1_000,
-    FIN_WAIT: (ipvs.timeoutsMs.tcpFin ?? KERNEL_DEFAULT_TIMEOUTS.tcpFinMs) / 1_000,
+    ESTABLISHED: (timeouts?.tcpMs ?? ipvs.timeoutsMs.tcp ?? KERNEL_DEFAULT_TIMEOUTS.tcpMs) / 1_000,
+    FIN_WAIT: (timeouts?.tcpFinMs ?? ipvs.timeoutsMs.tcpFin ?? KERNEL_DEFAULT_TIMEOUTS.tcpFinMs) / 1_000,
   };
   const getAge = ({ state, expiresSeconds }: EntryGroup): number =>
     (lifetimes[state] ?? OTHER_LIFETIME_SECONDS) - expiresSeconds;

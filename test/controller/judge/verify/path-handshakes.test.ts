@@ -48,6 +48,16 @@ it.each([
   expect(await judge([...entries(5_000, 'SYN_RECV', 57), ...entries(1, state, expires)])).toEqual(['warning web2']);
 });
 
+it('takes the age of an entry from the timeouts in the kernel, which the topology need not set', async () => {
+  const withTimeout = (seconds) =>
+    agentState({ timeouts: { tcpMs: seconds * 1000, tcpFinMs: 120_000, udpMs: 300_000 } });
+  const stalled = entries(9, 'SYN_RECV', 55);
+  expect(await judge([...stalled, ...entries(1, 'ESTABLISHED', 7000)], true, withTimeout(7200))).toEqual([
+    'failure web2',
+  ]);
+  expect(await judge([...stalled, ...entries(1, 'ESTABLISHED', 59)], true, withTimeout(60))).toEqual(['warning web2']);
+});
+
 it('does not count the handshakes of an outage from which the checks have recovered', async () => {
   const checks = [{ service: 'http', realserver: 'web2', verdict: 'up', since: agentState().at - 10_000 }];
   expect(await judge(entries(9, 'SYN_RECV', 45), true, agentState({ checks }))).toEqual(['warning web2']);
