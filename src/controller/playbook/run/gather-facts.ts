@@ -31,13 +31,19 @@ export function referencesFacts({ texts }: Pick<Playbook, 'texts'>, hosts: reado
 
 const FACTS_SCRIPT = sh`
 uname -snrm
-hostname -f 2>/dev/null || hostname
+lvs_name=$(getent ahosts "$(uname -n)" 2>/dev/null | sed 's/ .*//;q')
+echo $([ -z "$lvs_name" ] || getent hosts "$lvs_name" | sed 's/^[^ ]* *//;q')
 nproc 2>/dev/null || echo 1
 sed -n 's/^MemTotal: *\([0-9]*\).*/\1/p' /proc/meminfo
 date '+%Y-%m-%dT%H:%M:%S%z %s'
 for lvs_name in apt-get dnf yum zypper apk pacman none; do command -v $lvs_name >/dev/null 2>&1 && break; done
 echo $lvs_name
-[ -d /run/systemd/system ] && echo systemd || echo other
+if [ -d /run/systemd/system ]; then lvs_name=systemd
+elif command -v initctl >/dev/null 2>&1 && [ -d /etc/init ]; then lvs_name=upstart
+elif [ -e /sbin/openrc ]; then lvs_name=openrc
+elif [ -d /etc/init.d ]; then lvs_name=sysvinit
+else lvs_name=service; fi
+echo "$lvs_name $(cat /proc/1/comm 2>/dev/null)"
 echo ==os
 cat /etc/os-release 2>/dev/null
 sed 's/^/DEBIAN_VERSION=/' /etc/debian_version 2>/dev/null
@@ -128,8 +134,12 @@ const DISTRIBUTION_NAMES: Readonly<Record<string, string>> = {
 
 export function parseFacts(output: string): Variables {
   const [head = '', os = '', route = '', addresses = '', user = ''] = output.split(/^==\w+\n/m);
-  const [names = '', fqdn = '', processors, memory, date = '', packages = '', services] = head.trim().split('\n');
+  const [names = '', aliases = '', processors, memory, date = '', packages = '', services = ''] = head
+    .trim()
+    .split('\n');
   const [system, nodename = '', kernel, machine] = names.split(' ');
+  // Like Python's socket.getfqdn: the first name of the host's address that has a dot.
+  const fqdn = aliases.split(' ').find((name) => name.includes('.')) ?? (aliases.split(' ')[0] || nodename);
   const [iso = '', epoch = ''] = date.split(' ');
   return {
     ansible_system: system,
@@ -144,12 +154,25 @@ export function parseFacts(output: string): Variables {
     ansible_processor_nproc: Number(processors),
     ansible_memtotal_mb: Math.floor(Number(memory) / 1024),
     ansible_pkg_mgr: packages === 'apt-get' ? 'apt' : packages,
-    ansible_service_mgr: services,
+    ansible_service_mgr: findServiceManager(services),
     ansible_user_id: user.trim(),
     ansible_date_time: parseDateTime(iso, epoch),
     ...parseDistribution(os),
     ...parseNetwork(route, addresses),
   };
+}
+
+const INIT_PROGRAMS: Readonly<Record<string, string>> = {
+  procd: 'openwrt_init',
+  'runit-init': 'runit',
+  svscan: 'svc',
+  'openrc-init': 'openrc',
+};
+
+/** As in Ansible, the name of process 1 decides before the installed files, unless it is `init` or a shell. */
+function findServiceManager(line: string): string {
+  const [installed = '', first = ''] = line.split(' ');
+  return /^(?:init)?$|sh$/.test(first) ? installed : (INIT_PROGRAMS[first] ?? first);
 }
 
 /** @param local - the local time with its offset, as in `2026-01-31T14:05:09+0100` */

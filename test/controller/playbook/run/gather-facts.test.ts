@@ -29,3 +29,23 @@ ops
     ansible_user_id: 'ops',
   });
 });
+
+const parseHead = (names, services) => parseFacts(`Linux web1 6.1.0 x86_64\n${names}\n2\n2048\n\nnone\n${services}\n`);
+
+it.each([
+  ['web1 web1.example.com', 'web1.example.com'],
+  ['localhost web1', 'localhost'],
+  ['', 'web1'],
+])('takes the FQDN from the names "%s" of the address', (names, fqdn) => {
+  expect(parseHead(names, 'systemd systemd').ansible_fqdn).toBe(fqdn);
+});
+
+it.each([
+  ['openrc init', 'openrc'],
+  ['sysvinit bash', 'sysvinit'],
+  ['service ', 'service'],
+  ['sysvinit runit-init', 'runit'],
+  ['service tini', 'tini'],
+])('names the service manager for "%s"', (services, name) => {
+  expect(parseHead('web1', services).ansible_service_mgr).toBe(name);
+});
