@@ -1,6 +1,7 @@
 /** Lists what operators have overridden: blocked clients, weights and drains. Does no I/O. */
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { collectBlocks } from '../../../model/status/blocks.ts';
+import { isManualWeight } from '../../../model/status/drain.ts';
 import { formatAge } from '../../../model/status/format-age.ts';
 import { getClusterTime, type LiveCluster } from './live-cluster-state.ts';
 
@@ -40,7 +41,7 @@ export function listOverrides(cluster: LiveCluster): Override[] {
     const directors = entries.map(({ director }) => director);
     return {
       ...rest,
-      kind: rest.weight === 0 ? 'drain' : 'weight',
+      kind: isManualWeight(rest) ? 'weight' : 'drain',
       target: realserver,
       leftMs: getLeftMs(until),
       directors,

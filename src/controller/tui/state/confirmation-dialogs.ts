@@ -71,20 +71,18 @@ export function createDrainDialog(
 
 const WEIGHT_DURATIONS = ['10m', '1h'];
 
-/** Weight 0 is a drain, so that it gets the same safety checks. */
 export function createWeightDialog(
   model: Model,
   { realservers, service }: RealserverSelection,
   weight: number,
 ): Dialog | null {
   if (service === null || realservers.length === 0) return null;
-  const offers: Offer[] =
-    weight === 0
-      ? [{ label: 'Set weight 0', operation: { kind: 'drain', realservers, service } }]
-      : [null, ...WEIGHT_DURATIONS].map((duration) => ({
-          label: duration === null ? `Set weight ${weight}` : `For ${duration} only`,
-          operation: { kind: 'weight', realservers, service, weight, duration },
-        }));
+  const offers = [null, ...WEIGHT_DURATIONS].map(
+    (duration): Offer => ({
+      label: duration === null ? `Set weight ${weight}` : `For ${duration} only`,
+      operation: { kind: 'weight', realservers, service, weight, duration },
+    }),
+  );
   return createDialog(model, `Set the weight of ${realservers.join(', ')} to ${weight} in ${service}?`, offers, [
     ...formatConnectionLines(model, realservers),
     '',

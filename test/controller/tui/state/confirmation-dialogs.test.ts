@@ -31,8 +31,9 @@ function press(keys, { topology = SHOP, views = createViews() } = {}) {
   };
 }
 
-it('treats weight 0 as a drain, so that the drain checks apply', () => {
-  expect(press([...'jW0', 'enter', 'right', 'enter']).commands).toEqual([['drain', 'web1', '--service', 'http']]);
+it('sets weight 0 as a manual weight, and refuses it like a drain', () => {
+  expect(press([...'jW0', 'enter', 'right', 'enter']).commands).toEqual([['weight', 'web1', '0', '--service', 'http']]);
+  expect(press([...'j  W0', 'enter']).labels).toEqual(['Cancel']);
 });
 
 it('offers only Cancel if the command would refuse, and says why once, also on the smallest screen', () => {
