@@ -107,7 +107,9 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const release = fs.existsSync(values.handover);
     log(
       'notice',
-      release ? 'stopping: handing over the MASTER roles' : 'restarting: the VIPs stay in place for the next process',
+      release
+        ? 'stopping: handing over to the other directors'
+        : 'restarting: the VIPs stay in place for the next process',
       {
         signal,
       },

@@ -134,7 +134,7 @@ it('a director that was down learns of a block and of an unblock', async () => {
   await powerOff(lab(), 'lb1');
   const results = await Promise.all([attempt('unblock', ABUSER), attempt('block', NEIGHBOUR)]);
   expect(results).toMatchObject(
-    results.map(() => ({ exitCode: 4, stderr: expect.stringContaining('lb1 has NOT confirmed') })),
+    results.map(() => ({ exitCode: 4, stderr: expect.stringContaining('lb1 has NOT acknowledged') })),
   );
   await powerOn(lab(), 'lb1');
   await waitUntilSettled();

@@ -134,9 +134,7 @@ describe('an incompatible VRRP change', () => {
       ]);
       await heal(lab()); // Data that was already sent to lb1 may arrive now.
       const { stdout: status } = await lvsctl(lab(), ['status', path]);
-      expect(status).toMatch(
-        /^public +61 +lb2 +BACKUP .*waiting for lvsctl apply to release the hold \(VRID 51 → 61\)/m,
-      );
+      expect(status).toMatch(/^public +61 +lb2 +BACKUP .*waiting for lvsctl apply to end the hold \(VRID 51 → 61\)/m);
       expect(status).toMatch(
         /^! lb2: public is held as BACKUP by lvsctl apply \(VRID 51 → 61\) while another director is MASTER; .*, run lvsctl apply again$/m,
       );

@@ -221,7 +221,7 @@ it('drains a realserver and shows it promptly, and sets and resets a weight', as
   await terminal.press('8');
   await waitForScreen(/weight 7 +web1 +http +in 59m\d\ds +all/);
   await terminal.press('U', 'Right', 'Enter');
-  await waitForScreen(/no blocks, weight overrides or drains/);
+  await waitForScreen(/no blocks, manual weights or drains/);
   await waitForWeight(1);
 });
 

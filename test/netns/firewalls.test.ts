@@ -423,7 +423,7 @@ describe('real firewalls', { tags: ['hosts'], timeout: SETUP_TIMEOUT_MS }, () =>
     });
 
     it('gets the permanent rules that an interrupted apply had only loaded', async () => {
-      const desired = { ...LB1, inbound: LB1.inbound.filter(({ purpose }) => purpose === 'peer state sync') };
+      const desired = { ...LB1, inbound: LB1.inbound.filter(({ purpose }) => purpose === 'peer sync') };
       const before = await director.readFacts();
       const rules = listAcceptRules(desired, before);
       onTestFinished(() => converge(CHECKED, rules));

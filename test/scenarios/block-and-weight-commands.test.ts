@@ -76,7 +76,7 @@ describe('over SSH', { tags: ['hosts'] }, () => {
     expect(await lvsctl('block', CLIENT)).toMatchObject({
       exitCode: 2,
       stdout: `${CLIENT} is blocked on lb1 only, until you unblock it`,
-      stderr: expect.stringMatching(/lb2 has NOT confirmed the block: .*no memory/),
+      stderr: expect.stringMatching(/lb2 has NOT acknowledged the block: .*no memory/),
     });
     expect((await lvsctl('status')).stdout.match(/^! .*do not match the blocks.*/gm)).toEqual([
       expect.stringContaining('lb2'),
@@ -88,7 +88,10 @@ describe('over SSH', { tags: ['hosts'] }, () => {
   it('names a director whose agent is down, which gets the change when it returns', async () => {
     await lb2.agent.stop();
     const result = await lvsctl('unblock', CLIENT).finally(() => lb2.agent.start());
-    expect(result).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('lb2 has NOT confirmed the unblock') });
+    expect(result).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('lb2 has NOT acknowledged the unblock'),
+    });
     await expect.poll(listBlocked).toEqual([[], []]);
   });
 
@@ -109,7 +112,7 @@ describe('over SSH', { tags: ['hosts'] }, () => {
     });
     expect((await lvsctl('status')).stdout).toMatch(/^web1 +http +7 +all directors +\S+ \S+ +\d\S+ \S+ +\S+@\S+$/m);
     expect((await lvsctl('weight', 'web*', '--reset')).stdout).toBe(
-      'web1 has no weight override any more: weight 1 in http\nweb2 has no weight override: weight 2 in http',
+      'web1 has no manual weight any more: weight 1 in http\nweb2 has no manual weight: weight 2 in http',
     );
     expect(await readWeights()).toEqual(['1 2', '1 2']);
   });

@@ -161,7 +161,7 @@ describe('lvsctl drain', { tags: ['hosts'] }, () => {
     expect(stdout).toBe(
       'web1 is drained on lb1, but may still get new connections from lb2; remaining connections: none on lb1',
     );
-    expect(stderr).toMatch(/^error: lb2 has NOT confirmed the drain: lb2 .*$/m);
+    expect(stderr).toMatch(/^error: lb2 has NOT acknowledged the drain: lb2 .*$/m);
     expect(stderr).toContain('hint: if lb2 is down, it will get the drain from lb1 before it can become MASTER');
     await expect.poll(() => lb2.agent.weights(), { timeout: 15_000 }).toBe(DRAINED);
     expect((await lvsctl('drain', 'web1', '--wait')).stdout).toMatch(

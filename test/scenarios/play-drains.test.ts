@@ -95,7 +95,7 @@ describe('on a running cluster', { tags: ['hosts'] }, () => {
     expect(await drains()).toEqual(['web1 http: playbook', 'web2 mail: playbook']);
   });
 
-  it('a playbook replaces a weight override for its work and restores it', async () => {
+  it('a playbook replaces a manual weight for its work and restores it', async () => {
     const body = { realservers: ['web1'], services: ['http'], weight: 5, owner: 'ops' };
     for (const { agent } of both) await agent.request('POST', '/v1/weight', body);
     await play('web1', { drain: { services: 'http', reason: 'work', wait: false, force: true } });

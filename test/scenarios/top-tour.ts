@@ -45,7 +45,7 @@ export const TOUR: Tour = [
   [['Escape', '5', 'C-r'], /Connections {3}lb1: \d+ .* lb2: \d+ /],
   [['6'], /Time \(UTC\) +Director/],
   [['7'], /^ {2}Runs$/m],
-  [['8'], /no blocks, weight overrides or drains/],
+  [['8'], /no blocks, manual weights or drains/],
   [['c'], /Director +CPU +Busiest core +Drops\/s/],
   [['1', 'g', 'Left'], /PAST +was[\s\S]*\ds ago {2}/],
   [['Escape'], /lb1 ● live/],

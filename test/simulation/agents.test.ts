@@ -35,7 +35,7 @@ it('moves the role away from a director that cannot serve, past one that is held
   expect([roles(), readObstacles(lb3)]).toEqual(['BACKUP BACKUP MASTER', []]);
   expect(readObstacles(lb1)).toContain('fail-open');
   expect(readState(lb1).vrrp.instances[0].waitingFor).toContain('the checks of service web to recover here');
-  expect(cluster.lines.join()).toContain('leaving the MASTER role to lb3: the checks of service web fail here, but');
+  expect(cluster.lines.join()).toContain('leaving the VIPs to lb3: the checks of service web fail here, but');
   expect(cluster.lines.join()).toContain('automatic failover: the checks of service web fail here, but not on lb3');
   cluster.outages.clear();
   await cluster.run(15);

@@ -212,7 +212,7 @@ describe('a proxy that fails on whichever director has the clients', () => {
     const { cluster, fault, countMoves } = await overload({ now: 'frozen' });
     const states = cluster.directors.map((own) => own.supervisor.state());
     expect([countMoves(), describeHolders(cluster)]).toEqual([2, 'lb1']);
-    expect(states[0].alarms).toContainEqual(expect.stringContaining('the fault follows the role'));
+    expect(states[0].alarms).toContainEqual(expect.stringContaining('the fault follows the VIPs'));
     expect(listServingReasons(states)[0]).toContain('lb1 serves, although script proxy failed here, but not on lb2');
     cluster.proxyFaults.delete(fault);
     cluster.proxyFaults.add((name) => name === 'lb1' && 'dead');

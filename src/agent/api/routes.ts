@@ -174,7 +174,7 @@ const weightRequestSchema = z.object({
   until: z.optional(z.nullable(timeSchema)),
 });
 /**
- * Schema of a request to remove drains and other weight overrides. An override applies either to one service or to all
+ * Schema of a request to remove drains and other manual weights. An override applies either to one service or to all
  * services. A null item in `services` removes only the override for all services.
  */
 const undrainSchema = z.object({

@@ -48,7 +48,7 @@ interface OverrideIndex {
   readonly list: readonly Override[];
   readonly byRealserver: ReadonlyMap<string, readonly Override[]>;
   /**
-   * When the cached lookup table of weight overrides becomes valid, in epoch ms. It stays valid until `untilMs`,
+   * When the cached lookup table of manual weights becomes valid, in epoch ms. It stays valid until `untilMs`,
    * because no override expires between these two times.
    */
   readonly fromMs: number;
@@ -161,7 +161,7 @@ export class RealserverStateCache {
   }
 
   /**
-   * Reads the current weight overrides. Clears the cached realserver states if the overrides have changed or an
+   * Reads the current manual weights. Clears the cached realserver states if the overrides have changed or an
    * override has expired.
    */
   refreshOverrides(): void {

@@ -37,7 +37,7 @@ export interface ProbePathsOptions extends Runtime {
   /** The file that stores the assigned marks and source ports. It is valid until reboot. */
   readonly leasesPath: string;
   /**
-   * Returns the VRRP instances that have just handed over the MASTER role. To finish serving existing connections, this
+   * Returns the VRRP instances that have just handed over. To finish serving existing connections, this
    * director keeps their VIPs on its loopback interface. Probe replies from those VIPs arrive on another interface, so
    * a strict reverse-path filter drops them.
    */

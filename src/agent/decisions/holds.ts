@@ -56,7 +56,7 @@ function toVrrpHold({ nowMs, wallMs, peers }: AgentView, hold: HoldRecord): Hold
   const { instance, owner, until, whileServed } = hold;
   const isServed = whileServed !== undefined && peers.getMasterStatus(whileServed) === 'served';
   const leftMs = isServed ? Math.max(until - wallMs, PEER_MASTER_HOLD_MS) : until - wallMs;
-  const reason = `${owner} to release the hold${hold.reason === null ? '' : ` (${hold.reason})`}`;
+  const reason = `${owner} to end the hold${hold.reason === null ? '' : ` (${hold.reason})`}`;
   return { instance, reason, untilMs: Math.round(nowMs + leftMs), endsAlone: false };
 }
 

@@ -48,7 +48,7 @@ export function decideAsBackup(
   if (!group.preempts) return abstain(`${master} is MASTER and preempt is off; ${unless}`);
   if (reports.some(({ lastAdvert, priority }) => (lastAdvert?.priority ?? 0) >= priority))
     return abstain(`its priority is not above that of ${master}; ${unless}`);
-  const reason = `preempts ${master} after preempt_delay; if it has handed the role over, it waits for lvsctl failover`;
+  const reason = `preempts ${master} after preempt_delay; if it has handed over, it waits for lvsctl failover`;
   return { action: 'claim', reason, restraint };
 }
 

@@ -154,7 +154,7 @@ function decideAsMaster(peers: Peer[], shortfall: Shortfall | undefined, strande
   if (shortfall) return stay(`although ${shortfall.cause}; it hands over if that lasts`);
   if (stranded)
     return stay(
-      `although ${stranded.cause}; that director rests after a failover, so only lvsctl failover moves the role now`,
+      `although ${stranded.cause}; that director rests after a failover, so only lvsctl failover moves the VIPs now`,
     );
   if (peers.length === 0) return stay('because it has won the VRRP election; no other agent is heard to compare with');
   return stay('because no other director ranks higher; it hands over when one does');

@@ -140,7 +140,7 @@ export class HandOverManager {
     const failure = `the hand-over failed and this director is still MASTER: ${cause}`;
     const [level, code, text] =
       outcome === 'begun'
-        ? (['notice', 'vrrp.hand_over_started', `handing over the MASTER role (${cause})`] as const)
+        ? (['notice', 'vrrp.hand_over_started', `handing over (${cause})`] as const)
         : (['warning', 'vrrp.hand_over_failed', failure] as const);
     this.#options.journal.record(level, code, `${instance}: ${text}`, { instance });
   }

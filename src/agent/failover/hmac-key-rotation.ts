@@ -95,7 +95,7 @@ export class KeyRotator {
       return [
         hostFinding(
           'agent.key_rotation',
-          `${instance.name}: the HMAC change is stuck and advertisements are still ${describeSigning(state)}: ${missing.join(' and ')} has not confirmed the new configuration`,
+          `${instance.name}: the HMAC change is stuck and advertisements are still ${describeSigning(state)}: ${missing.join(' and ')} has not reported the new configuration`,
           `run \`lvsctl apply\` on all directors`,
         ),
       ];

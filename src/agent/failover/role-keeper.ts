@@ -79,14 +79,14 @@ export class RoleKeeper {
       ...this.#deferrals
         .values()
         .map(({ instance, reason }) =>
-          hostFinding('agent.role_held', `${instance} avoids the MASTER role on this director: waiting for ${reason}`),
+          hostFinding('agent.role_held', `${instance} avoids becoming MASTER on this director: waiting for ${reason}`),
         ),
       ...this.roles.flatMap(({ instance, action, stranded }) =>
         action === 'stay' && stranded?.isCertain && nowMs - stranded.sinceMs > SHORT_REST_MS
           ? hostFinding(
               'agent.role_held',
-              `${instance} stays MASTER although ${stranded.cause}, because the fault follows the role`,
-              `look for an overload, or move the role with \`lvsctl failover\``,
+              `${instance} stays MASTER although ${stranded.cause}, because the fault follows the VIPs`,
+              `look for an overload, or move the VIPs with \`lvsctl failover\``,
             )
           : [],
       ),
@@ -164,11 +164,11 @@ export class RoleKeeper {
         owner: AGENT_HOLD_OWNER,
         until: null,
       });
-      const message = `${instance}: leaving the MASTER role to ${shortfall.peer}: ${shortfall.cause}`;
+      const message = `${instance}: leaving the VIPs to ${shortfall.peer}: ${shortfall.cause}`;
       if (!ended.delete(group.id)) journal.log('warning', 'vrrp.deferral_started', message, { instance });
     }
     for (const { instance } of ended.values())
-      journal.log('notice', 'vrrp.deferral_ended', `${instance}: this director no longer avoids the MASTER role`, {
+      journal.log('notice', 'vrrp.deferral_ended', `${instance}: this director no longer avoids becoming MASTER`, {
         instance,
       });
   }

@@ -129,9 +129,9 @@ export class HoldManager {
   release(instance: string | null, owner: string | null): number {
     const matches = (held: HoldRecord) =>
       (instance ?? held.instance) === held.instance && (owner ?? held.owner) === held.owner;
-    const released = this.#remove(matches, 'vrrp.hold_released', 'was released');
+    const released = this.#remove(matches, 'vrrp.hold_released', 'was ended');
     const endsJoins = owner === null || owner === JOIN_HOLD_OWNER;
-    const joins = this.#joinHolds.release((name) => endsJoins && (instance ?? name) === name, 'its hold was released');
+    const joins = this.#joinHolds.release((name) => endsJoins && (instance ?? name) === name, 'its hold was ended');
     this.#options.onChange();
     return released + joins;
   }

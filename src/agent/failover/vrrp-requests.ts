@@ -15,7 +15,7 @@ const NO_REALTIME_ALARM = hostFinding(
 );
 const OVERLOAD_ALARM = hostFinding(
   'agent.vrrp_late',
-  'the VRRP process cannot keep up, so advertisements are late and roles can move',
+  'the VRRP process cannot keep up, so advertisements are late and VIPs can move',
   'raise `advert_interval`, use fewer instances or a faster CPU, or block a flood of VRRP packets',
 );
 
@@ -37,12 +37,9 @@ export class VrrpRequests {
     if (report.state !== 'MASTER')
       throw new HttpError('not_master', `cannot hand over ${instance}: this director is ${report.state}, not MASTER`);
     this.#vrrpClient.send({ type: 'yield', instance, cause: 'failover requested by an operator' });
-    this.#journal.log(
-      'notice',
-      'vrrp.hand_over_requested',
-      `${instance}: an operator requested a hand-over of the MASTER role`,
-      { instance },
-    );
+    this.#journal.log('notice', 'vrrp.hand_over_requested', `${instance}: an operator requested a hand-over`, {
+      instance,
+    });
   }
 
   /**

@@ -157,7 +157,7 @@ export class IpvsController {
     this.#isRoleChangePending = false;
     if (this.#loop.isStopped) return;
     this.#setConfig(this.#stored, 'role');
-    await this.#reconcileAll('the VRRP role has changed');
+    await this.#reconcileAll('the VRRP state has changed');
   }
 
   /** Names of the `only_when_master` services that are inactive because this director is not their MASTER. */

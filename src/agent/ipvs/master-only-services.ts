@@ -37,7 +37,7 @@ export class MasterOnlyServices {
   }
 
   /**
-   * Names of the instances that have handed over the MASTER role and still serve the connections that the new MASTER
+   * Names of the instances that have handed over and still serve the connections that the new MASTER
    * forwards to them.
    */
   get lameDucks(): readonly string[] {

@@ -1,5 +1,5 @@
 /**
- * Manages drains and weight overrides: validates them against the configuration, stores, logs and applies them, and
+ * Manages drains and manual weights: validates them against the configuration, stores, logs and applies them, and
  * removes them when they expire.
  */
 
@@ -77,7 +77,7 @@ export class OverrideManager {
   }
 
   /**
-   * Stores and applies drains or weight overrides.
+   * Stores and applies drains or manual weights.
    * @throws HttpError if a realserver or service is not in the configuration
    */
   async add(overrides: readonly Override[]): Promise<void> {
@@ -173,7 +173,7 @@ export class OverrideManager {
   }
 
   /**
-   * Lists the realserver and service pairs that could have a drain or weight override. If `services` is null, each
+   * Lists the realserver and service pairs that could have a drain or manual weight. If `services` is null, each
    * realserver is paired with each of its services, and also with null, which means all services.
    */
   #listTargets(realservers: readonly string[], services: readonly (string | null)[] | null): OverrideTarget[] {

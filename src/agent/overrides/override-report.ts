@@ -8,7 +8,7 @@ import { findOverride, type Override } from '../../model/table/weight-override.t
 
 export function nameOverride(override: Override): string {
   const group = getShiftedGroup(override);
-  const kind = override.weight === 0 ? 'drain' : 'weight override';
+  const kind = override.weight === 0 ? 'drain' : 'manual weight';
   return `the ${group === undefined ? kind : 'share'} of ${group ?? override.realserver}${formatServiceSuffix(override)}`;
 }
 

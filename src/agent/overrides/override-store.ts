@@ -1,5 +1,5 @@
 /**
- * Stores drains and weight overrides on disk, so that they survive a restart of the agent or the machine. A change
+ * Stores drains and manual weights on disk, so that they survive a restart of the agent or the machine. A change
  * takes effect even if the disk is full.
  */
 
@@ -68,7 +68,7 @@ export class OverrideStore {
       path: `${folder}/overrides.json`,
       name: 'overrides',
       schema: overridesSchema,
-      consequence: 'saved drains and weight overrides are missing unless another director has them',
+      consequence: 'saved drains and manual weights are missing unless another director has them',
     });
     this.#removalsFile = new StateFile(options, {
       ...shared,
@@ -163,7 +163,7 @@ export class OverrideStore {
   }
 
   /**
-   * Removes drains and weight overrides. Saves a tombstone for each, so that the peers remove it too.
+   * Removes drains and manual weights. Saves a tombstone for each, so that the peers remove it too.
    * @param remoteTargets - further realserver and service pairs that get a marker. A peer may have overrides for them
    * that this director has not received.
    * @returns the removed overrides

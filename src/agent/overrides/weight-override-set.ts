@@ -1,4 +1,4 @@
-/** The set of drains and weight overrides that directors replicate to each other. Does no I/O. */
+/** The set of drains and manual weights that directors replicate to each other. Does no I/O. */
 import { toCanonicalJson } from '../../model/config/canonical-json.ts';
 import { mergeNewest, TOMBSTONE_TTL_MS } from '../../model/newest-wins.ts';
 import { hasExpired, type Override } from '../../model/table/weight-override.ts';
@@ -74,7 +74,7 @@ function toTombstone({ realserver, service, since }: Entry): Tombstone {
 }
 
 /**
- * Gives each weight override a timestamp that is later than any known entry for the same realserver and service, so
+ * Gives each manual weight a timestamp that is later than any known entry for the same realserver and service, so
  * that it wins when directors merge their entries. The current time may be too early for that, because another
  * director's clock may be ahead.
  */

@@ -24,7 +24,7 @@ import { MalformedError, Reader, Writer } from './byte-cursor.ts';
 import { packTexts, unpackTexts } from './packed-texts.ts';
 import { formatStandings, parseStanding, type Standing } from './standings.ts';
 
-/** A weight override for one realserver, or a tombstone that records the removal of an override. Times are epoch ms. */
+/** A manual weight for one realserver, or a tombstone that records the removal of an override. Times are epoch ms. */
 export interface PeerOverrideEntry {
   readonly realserver: string;
   /** The service that the override applies to, or null for every service. */
@@ -49,7 +49,7 @@ export interface PeerSyncMessage {
   /** During a trial, this is the generation of the confirmed configuration, so that no release counts as outdated. */
   readonly generation: number;
   readonly hash: string;
-  /** A hash of all weight overrides that the sender has. Directors that have the same overrides send the same hash. */
+  /** A hash of all manual weights that the sender has. Directors that have the same overrides send the same hash. */
   readonly digest: string;
   /**
    * The first address of each virtual router for which the sender is MASTER. Addresses are used because instance names
@@ -133,7 +133,7 @@ const [PART_FAIL_BACKS, PART_WRITERS] = [17, 18] as const;
 const PART_TESTS_SYNC = 19;
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_PLAIN_ADDRESSES = 255;
-/** The flags of a weight override entry. If a flag is not set, the corresponding field of the entry is null. */
+/** The flags of a manual weight entry. If a flag is not set, the corresponding field of the entry is null. */
 const [HAS_SERVICE, HAS_WEIGHT, HAS_REASON, HAS_UNTIL] = [1, 2, 4, 8] as const;
 
 /**
@@ -188,7 +188,7 @@ function writePart(writer: Writer, type: number, texts: readonly string[]): void
   writer.u8(type).u16(bytes.length).bytes(bytes);
 }
 
-/** Encodes one weight override entry. Callers also use this function to measure the size of an entry. */
+/** Encodes one manual weight entry. Callers also use this function to measure the size of an entry. */
 export function encodeEntry(entry: PeerOverrideEntry): Uint8Array {
   const { service, weight, reason, until } = entry;
   const flags =

@@ -137,7 +137,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: 'failover',
-        summary: 'move the MASTER role to another director',
+        summary: 'move the VIPs to another director',
         load: async () => (await import('./failover/command.ts')).failoverCommand(),
       },
       {

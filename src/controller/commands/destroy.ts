@@ -48,7 +48,7 @@ Use --limit to clean up single hosts. The other hosts keep serving. A selected r
 connections. A selected director must not be MASTER. --limit can also name a host that has left the topology.
 
 Examples:
-  lvsctl destroy topology.yaml                   show what will be removed and ask for confirmation
+  lvsctl destroy topology.yaml                   show what will be removed, and ask first
   lvsctl destroy topology.yaml --check           only show what would be removed
   lvsctl destroy topology.yaml --limit web3      clean up one host, after \`lvsctl drain web3 --wait\`
   lvsctl destroy topology.yaml --limit lb3       clean up a host that an apply has reported as left over
@@ -58,7 +58,7 @@ export function destroyCommand(): Command {
   const command = new Command('destroy')
     .description('Removes everything that `lvsctl apply` installed on the hosts of the topology, and nothing else.')
     .argument('[topology]', 'topology file (same as -t)')
-    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--yes', 'do not ask before the change (this option is required if there is no terminal)')
     .option('--check', 'only show what would be removed')
     .option(
       '--limit <hosts>',

@@ -32,7 +32,7 @@ interface DoctorOptions extends ClusterOptions {
 }
 
 const EXAMPLES = `
-doctor follows the path of a request: DNS, the director that holds the VIP, ARP, the IPVS table, health checks,
+doctor follows the path of a request: DNS, the director that has the VIP, ARP, the IPVS table, health checks,
 the realserver and the response. It sends one probe through IPVS to each realserver, and asks each host how it
 routes a client on another network. It then checks clocks, full disks and tables, and differences from the
 topology. It lists what it could not verify, and leaves the hosts unchanged.

@@ -27,9 +27,9 @@ A rollback is an ordinary apply and becomes a new generation. It takes secrets a
 file, and does not change that file.
 
 Examples:
-  lvsctl rollback              undo the last change: show the plan and ask for confirmation
+  lvsctl rollback              undo the last change: show the plan, and ask before any change
   lvsctl rollback --check      only show the plan
-  lvsctl rollback 7 --yes      restore generation 7 without confirmation`;
+  lvsctl rollback 7 --yes      restore generation 7 without asking`;
 
 export function rollbackCommand(): Command {
   const command = new Command('rollback')

@@ -125,7 +125,7 @@ export class DirectorBroadcast {
     for (const director of this.#agents.keys()) {
       const state = this.#states.get(director);
       const problem =
-        state === undefined ? 'the agent stopped responding before it confirmed the change' : findProblem(state);
+        state === undefined ? 'the agent stopped responding before it acknowledged the change' : findProblem(state);
       if (problem !== null) this.fail(director, new HostError(director, problem));
     }
     return this.states().filter((state) => findProblem(state) === null);

@@ -91,7 +91,7 @@ function listOwnAddresses(config: Config): OwnAddress[] {
     ...[...vips.map(({ address }) => address), ...(config.externalVips ?? []), ...listAnnouncedVips(config)].map(
       describe('a VIP', true),
     ),
-    ...(config.bgp?.peers ?? []).map(({ name, address }) => describe(`BGP peer ${name}`, true)(address)),
+    ...(config.bgp?.peers ?? []).map(({ name, address }) => describe(`BGP router ${name}`, true)(address)),
     ...config.realservers.flatMap(({ name, rips }) => rips.map(describe(`realserver ${name}`, false))),
     ...sorryServers.map(describe('a sorry server', false)),
   ];

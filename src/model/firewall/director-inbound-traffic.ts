@@ -142,7 +142,7 @@ function listPeerSyncTraffic(config: Config, { name }: DirectorConfig): InboundT
       port: PEER_SYNC_PORT,
       source: address,
       ...(own === undefined ? {} : { destination: own, usualAddress: own }),
-      purpose: 'peer state sync',
+      purpose: 'peer sync',
     }));
 }
 

@@ -84,5 +84,5 @@ export function buildSessionRows(views: readonly DirectorView[]): string[][] {
         bfd,
       ]),
     );
-  return [['BGP peer', 'Director', 'Address', 'Session', 'BFD'], ...rows];
+  return [['BGP router', 'Director', 'Address', 'Session', 'BFD'], ...rows];
 }

@@ -11,7 +11,7 @@ import type { MetricFamily } from './prometheus-format.ts';
 const ANNOUNCEMENT: readonly Row<readonly [AnnouncementState, AgentState]>[] = [
   ['gauge', 'lvs_bgp_announced', '1 if BIRD exports all VIPs of the announcement on an established session, otherwise 0. With an external daemon, 1 if the director has the leases.', ([own, state]) => Number(isRouted(state, own))],
   ['gauge', 'lvs_bgp_min_directors', 'Number of directors that the announcement needs (min_directors).', ([own]) => own.minDirectors ?? 1],
-  ['gauge', 'lvs_bgp_standby', '1 if the director is a standby for the announcement, otherwise 0.', ([own]) => Number(own.isStandby === true)],
+  ['gauge', 'lvs_bgp_standby', '1 if the director is in reserve for the announcement (`standby`), otherwise 0.', ([own]) => Number(own.isStandby === true)],
   ['gauge', 'lvs_bgp_packets_per_second', 'Packets per second that arrive for the VIPs of the announcement. Divide by the sum over the directors for the share.', ([own, state]) => getAnnouncedTraffic(state, own.name).packets],
   ['gauge', 'lvs_bgp_connections_per_second', 'New connections per second to the VIPs of the announcement. Synced connections do not count.', ([own, state]) => getAnnouncedTraffic(state, own.name).connections],
 ];

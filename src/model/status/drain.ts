@@ -79,7 +79,7 @@ export function isManualWeight({ weight, reason }: Pick<OverrideState, 'weight' 
 }
 
 /**
- * Builds the rows of the drain table, starting with the header row. Each row describes one drain or weight override,
+ * Builds the rows of the drain table, starting with the header row. Each row describes one drain or manual weight,
  * and lists the directors on which it is set.
  */
 export function buildDrainRows(views: readonly DirectorView[]): string[][] {
@@ -107,7 +107,7 @@ export function formatUtcTime(ms: number): string {
 export const STALE_DRAIN_MS = 86_400_000;
 
 /**
- * Returns an alarm for a drain or weight override that is older than a day and has no end time, since it may have been
+ * Returns an alarm for a drain or manual weight that is older than a day and has no end time, since it may have been
  * forgotten.
  */
 export function formatStaleDrainAlarm(

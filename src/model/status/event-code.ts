@@ -126,7 +126,8 @@ export const EVENT_CODES = {
   'notify.command_still_running': 'A notify command with `timeout: none` takes so long that the next one can start.',
   'notify.command_succeeded': 'A notify command finished successfully.',
   'notify.commands_resumed': 'The agent runs notify commands that its previous process did not finish.',
-  'notify.confirmed': 'The `confirm` command answers yes for the first time in this role, or again.',
+  'notify.confirmed':
+    'The `confirm` command answers yes for the first time since the director became MASTER, or again.',
   'notify.not_confirmed': 'The `confirm` command answers no, or gives no answer.',
   'notify.repairs_limited': 'The `confirm` command has answered no so often that the `master` command must wait.',
   'notify.states_missed':
@@ -137,12 +138,12 @@ export const EVENT_CODES = {
   'override.block_expired': 'The block of a client address or network expired.',
   'override.block_removed': 'The block of a client address or network was removed, here or on another director.',
   'override.block_set': 'A client address or network was blocked, here or on another director.',
-  'override.expired': 'A drain or weight override expired.',
+  'override.expired': 'A drain or manual weight expired.',
   'override.read_failed':
-    'The agent could not read the saved drains and weight overrides, or the saved list of removed drains and overrides.',
-  'override.removed': 'A drain or weight override was removed, here or on another director.',
-  'override.renamed': 'A drain or weight override followed its realserver or service to a new name.',
-  'override.set': 'A drain or weight override was set, here or on another director.',
+    'The agent could not read the saved drains and manual weights, or the saved list of removed drains and overrides.',
+  'override.removed': 'A drain or manual weight was removed, here or on another director.',
+  'override.renamed': 'A drain or manual weight followed its realserver or service to a new name.',
+  'override.set': 'A drain or manual weight was set, here or on another director.',
 
   'tracker.file_check_failed': 'The agent cannot determine whether a tracked file exists.',
   'tracker.file_down': 'A tracked file exists, so its tracker is down.',
@@ -155,14 +156,14 @@ export const EVENT_CODES = {
   'tracker.script_up': 'A tracked script is up.',
 
   'vrrp.auto_failover_started':
-    'This director gives up the MASTER role because health checks fail here but pass on another director.',
+    'This director hands over because health checks fail here but pass on another director.',
   'vrrp.deferral_ended':
-    'This director may become MASTER again. It had avoided that role because another director had better health check results.',
+    'This director may become MASTER again. It had avoided that because another director had better health check results.',
   'vrrp.deferral_started':
-    'This director avoids the MASTER role because another director has better health check results.',
-  'vrrp.hand_over_failed': 'Handing the MASTER role over to another director failed, so this director is still MASTER.',
-  'vrrp.hand_over_requested': 'An operator requested a hand-over of the MASTER role.',
-  'vrrp.hand_over_started': 'This director started to hand over the MASTER role.',
+    'This director avoids becoming MASTER because another director has better health check results.',
+  'vrrp.hand_over_failed': 'The hand-over to another director failed, so this director is still MASTER.',
+  'vrrp.hand_over_requested': 'An operator requested a hand-over.',
+  'vrrp.hand_over_started': 'This director started to hand over.',
   'vrrp.hmac_change_pending': 'New HMAC settings will not be used until all directors have the new configuration.',
   'vrrp.hmac_changed': 'Advertisements now use the new HMAC settings.',
   'vrrp.hmac_old_retired': 'Advertisements with the old HMAC settings are no longer accepted.',
@@ -170,7 +171,7 @@ export const EVENT_CODES = {
   'vrrp.hmac_write_failed': 'The agent could not save its progress in changing to new HMAC settings.',
   'vrrp.hold_expired': 'A hold (a request that keeps this director from becoming MASTER) expired.',
   'vrrp.hold_placed': 'A hold (a request that keeps this director from becoming MASTER) was set.',
-  'vrrp.hold_released': 'A hold (a request that keeps this director from becoming MASTER) was released.',
+  'vrrp.hold_released': 'A hold (a request that keeps this director from becoming MASTER) was ended.',
   'vrrp.holds_read_failed': 'The agent could not read the saved holds, which keep this director from becoming MASTER.',
   'vrrp.process_down': 'The VRRP process is not responding.',
   'vrrp.process_up': 'The VRRP process is responding.',

@@ -1,4 +1,4 @@
-/** Finds the drains and weight overrides whose realserver or service a director does not have. */
+/** Finds the drains and manual weights whose realserver or service a director does not have. */
 import { z } from 'zod';
 import type { AgentState, OverrideState } from './agent-state.ts';
 
@@ -6,7 +6,7 @@ export const ineffectiveOverride = z.object({
   realserver: z.string(),
   /** null means all services. */
   service: z.string().nullable(),
-  /** The directors on which the drain or weight override has no effect. */
+  /** The directors on which the drain or manual weight has no effect. */
   directors: z.array(z.string()),
 });
 

@@ -107,7 +107,7 @@ type PeerState = NonNullable<AgentState['exchange']>['peers'][number];
 // biome-ignore format: a table
 const PEER: readonly Row<PeerState>[] = [
   ['gauge', 'lvs_peer_last_heard_seconds', 'Unix time of the last valid message from the peer director, or 0 if there was none.', ({ heardAt }) => (heardAt ?? 0) / 1000],
-  ['gauge', 'lvs_peer_agrees', '1 if the peer director is reachable and has the same configuration, drains, weight overrides and blocks, otherwise 0.', ({ agrees }) => Number(agrees)],
+  ['gauge', 'lvs_peer_agrees', '1 if the peer director is reachable and has the same configuration, drains, manual weights and blocks, otherwise 0.', ({ agrees }) => Number(agrees)],
 ];
 
 // biome-ignore format: a table

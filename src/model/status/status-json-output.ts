@@ -31,7 +31,7 @@ export const statusDocument = z.object({
   ),
   /** The current alarms of the cluster, each as one sentence. */
   alarms: z.array(z.string()),
-  /** The drains and weight overrides whose realserver or service is not in the configuration of a director. */
+  /** The drains and manual weights whose realserver or service is not in the configuration of a director. */
   ineffectiveOverrides: z.array(ineffectiveOverride).optional(),
   /** The blocked client addresses and networks. Release 0.1.0 does not print it. */
   blocks: z.array(clusterBlock).optional(),

@@ -36,5 +36,5 @@ export function formatAddressConflictAlarm(
   const { address, interface: on, mac } = owner;
   const others = vips.length > 1 && !probingVips.includes(address) ? ' or its other VIPs' : '';
   const who = mac ?? 'a host with an unknown MAC address';
-  return `${address} on ${on} is in use by ${who}: ${name} will not take this VIP${others} until that host releases it`;
+  return `${address} on ${on} is in use by ${who}: ${name} will not take this VIP${others} until that host gives it up`;
 }

@@ -1,5 +1,5 @@
 /**
- * Weight overrides. An operator sets an override to replace the configured weight of a realserver. An override with
+ * Manual weights. An operator sets an override to replace the configured weight of a realserver. An override with
  * weight 0 is a drain.
  */
 

@@ -144,7 +144,7 @@ describe('key change', () => {
     expect(messagesOf(rotation.alarms())).toEqual([]);
     clock.advance(1_000);
     expect(messagesOf(rotation.alarms())).toEqual([
-      'public: the HMAC change is stuck and advertisements are still signed with key 1: b has not confirmed the new configuration; run `lvsctl apply` on all directors',
+      'public: the HMAC change is stuck and advertisements are still signed with key 1: b has not reported the new configuration; run `lvsctl apply` on all directors',
     ]);
   });
 

@@ -1,4 +1,4 @@
-/** Tests that drains and weight overrides follow a rename, on disk and between directors with different names. */
+/** Tests that drains and manual weights follow a rename, on disk and between directors with different names. */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

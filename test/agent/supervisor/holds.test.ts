@@ -25,10 +25,10 @@ describe('a hold', () => {
     const vrrp = agent.startVrrp();
     await runUntil(lastHolds).toEqual([]);
     expect(await hold({ reason: 'new cable' })).toMatchObject({ status: 200 });
-    await runUntil(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
+    await runUntil(lastHolds).toEqual(['public: ann@ops to end the hold (new cable)']);
     vrrp.close();
     agent.startVrrp();
-    await runUntil(lastHolds).toEqual(['public: ann@ops to release the hold (new cable)']);
+    await runUntil(lastHolds).toEqual(['public: ann@ops to end the hold (new cable)']);
     await release();
     await runUntil(lastHolds).toEqual([]);
   });

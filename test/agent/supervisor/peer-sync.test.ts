@@ -67,7 +67,7 @@ describe('two agents', () => {
       const body = { instance: 'comes-later', owner: 'lvsctl apply', whileServed: vips, comes: true, forMs: 1 };
       expect(await lb2.request('POST', '/v1/hold', { ...body, comes: false })).toMatchObject({ status: 404 });
       expect(await lb2.request('POST', '/v1/hold', body)).toMatchObject({ status: 200 });
-      await runUntil(() => lastHoldReasons(lb2)).toEqual(['lvsctl apply to release the hold']);
+      await runUntil(() => lastHoldReasons(lb2)).toEqual(['lvsctl apply to end the hold']);
       await runUntil(async () => (await lb2.state()).holds).toMatchObject([{ instance: 'comes-later', until: null }]);
       await lb1.stop();
       await runUntil(() => lastHoldReasons(lb2)).toEqual([]);
@@ -101,7 +101,7 @@ describe('two agents', () => {
       await runUntil(() => yields(lb1)).toBe(1);
       await runUntil(() => lastHoldReasons(lb1)).toEqual(['the checks of service http to recover here']);
       expect((await lb1.state()).alarms.join()).toContain(
-        'public avoids the MASTER role on this director: waiting for the checks of service http to recover here',
+        'public avoids becoming MASTER on this director: waiting for the checks of service http to recover here',
       );
       expect([await lb1.weights(), yields(lb2), lastHoldReasons(lb2)]).toEqual([
         '127.0.0.21:80=1 127.0.0.22:80=2',

@@ -225,7 +225,7 @@ describe('a rename', () => {
   const renameAll = (text: string) =>
     text.replaceAll(/web[12]/g, (name) => (name === 'web1' ? 'web2' : 'web1')).replace('  http:\n', '  shop:\n');
 
-  it('changes nothing in the table: drains and weight overrides follow the address', async () => {
+  it('changes nothing in the table: drains and manual weights follow the address', async () => {
     const servers = await startServing(NO_FAIL_OPEN);
     await agent.request('POST', '/v1/drain', { realservers: ['web1'], services: ['http'], owner: 'x' });
     await agent.request('POST', '/v1/weight', { realservers: ['web3'], services: ['http'], weight: 9, owner: 'x' });

@@ -67,7 +67,7 @@ describe('the active drain', () => {
     ['ignores other realservers', [{ realserver: 'web2' }], undefined],
     ['ignores an expired drain', [{ until: agentState().at }], undefined],
     ['includes a drain that has not expired', [{ until: agentState().at + 1, reason: 'soon' }], 'soon'],
-    ['ignores a non-zero weight override', [{ weight: 5 }], undefined],
+    ['ignores a non-zero manual weight', [{ weight: 5 }], undefined],
   ])('%s', (_what, changes, reason) => {
     const overrides = changes.map(override);
     expect(findActiveDrain(agentState({ overrides }), 'web1', 'http')?.reason).toBe(reason);

@@ -36,12 +36,12 @@ describe('conflict alarms', () => {
     [
       owner,
       ['10.77.1.100'],
-      '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99: public will not take this VIP until that host releases it',
+      '10.77.1.100 on eth1 is in use by 02:00:00:00:00:99: public will not take this VIP until that host gives it up',
     ],
     [
       { ...owner, mac: null },
       ['10.77.1.100', '10.77.1.101'],
-      '10.77.1.100 on eth1 is in use by a host with an unknown MAC address: public will not take this VIP or its other VIPs until that host releases it',
+      '10.77.1.100 on eth1 is in use by a host with an unknown MAC address: public will not take this VIP or its other VIPs until that host gives it up',
     ],
   ])('name the host that uses our VIP', (item, vips, alarm) => {
     // biome-ignore format: a table

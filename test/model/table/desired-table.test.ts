@@ -145,7 +145,7 @@ describe('the desired table', () => {
     ['an expired drain', '', { overrides: [{ until: 1_000 }] }, 3],
     ['a drain that has not expired yet', '', { overrides: [{ until: 1_001 }] }, 0],
     [
-      'a weight override does not enable a failed realserver',
+      'a manual weight does not enable a failed realserver',
       '',
       { judgement: { verdict: 'down', forMs: 0 }, overrides: [{ weight: 7 }] },
       0,

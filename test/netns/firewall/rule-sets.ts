@@ -29,14 +29,14 @@ export const FIREWALLD_RULE_SETS: readonly RuleSet[] = [
   {
     title: 'another interface in the trusted zone',
     commands: 'firewall-cmd --zone=trusted --add-interface=wg0',
-    doubts: /dns|peer state|resync/,
+    doubts: /dns|peer sync|resync/,
   },
 ];
 
 export const UFW_RULE_SETS: readonly RuleSet[] = [
   { title: 'its defaults', commands: ':' },
   { title: 'one administrator', commands: 'ufw allow from 192.0.2.7', doubts: /dns/ },
-  { title: 'a VPN interface', commands: 'ufw allow in on wg0', doubts: /dns|peer state|resync/ },
+  { title: 'a VPN interface', commands: 'ufw allow in on wg0', doubts: /dns|peer sync|resync/ },
   { title: 'the peer', commands: 'ufw allow from 10.77.1.12', doubts: /dns/ },
   { title: 'open ports', commands: 'ufw allow 80/tcp; ufw allow 53; ufw allow 8112:8848/udp' },
 ];
@@ -97,7 +97,7 @@ export const PLAIN_RULE_SETS: readonly RuleSet[] = [
     title: 'iptables: a mark and a goto',
     commands: `iptables -P INPUT DROP; iptables -N own; iptables -A INPUT -p udp -g own; iptables -A INPUT -j ACCEPT
       iptables -A own -m mark --mark 1 -j ACCEPT; iptables -A own -i eth+ -p udp --dport 8848 -j ACCEPT`,
-    doubts: /dns|peer state|resync/,
+    doubts: /dns|peer sync|resync/,
   },
   {
     title: 'iptables-legacy: Docker',

@@ -115,7 +115,7 @@ export class EffectExecutor {
 
   #handOver({ instance, outcome, cause }: Extract<Effect, { type: 'hand-over' }>): void {
     const { log, notifySupervisor } = this.#options;
-    const what = outcome === 'begun' ? 'is handing over the MASTER role' : 'is still MASTER';
+    const what = outcome === 'begun' ? 'is handing over' : 'is still MASTER';
     log(outcome === 'begun' ? 'notice' : 'warning', `${instance} ${what}`, { instance, cause });
     notifySupervisor({ type: 'hand-over', instance, outcome, cause });
   }

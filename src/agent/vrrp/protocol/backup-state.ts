@@ -116,8 +116,7 @@ export function promoteBackup(instance: Instance, _event: EventOf<'promote'>, no
 export const SILENT_MASTER_CAUSE = 'stopped advertising';
 
 function describeTakeover({ master, relay }: Instance): string {
-  if (relay !== null)
-    return relay.handsOver ? `${relay.to} handed over the MASTER role` : `${relay.to} was preempted (lower priority)`;
+  if (relay !== null) return relay.handsOver ? `${relay.to} handed over` : `${relay.to} was preempted (lower priority)`;
   return master === null ? 'no advertisements from another MASTER' : `${master} ${SILENT_MASTER_CAUSE}`;
 }
 

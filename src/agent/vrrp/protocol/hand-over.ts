@@ -30,7 +30,7 @@ export const RELAY_TIMEOUT_MS = 3_000;
  */
 const LAME_DUCK_MS = 600_000;
 /**
- * How long a director still serves its existing connections after it has handed over the MASTER role and its VRRP
+ * How long a director still serves its existing connections after it has handed over and its VRRP
  * process has exited. The VIPs stay on the loopback for this time. It is shorter than {@link LAME_DUCK_MS} because no
  * process is left to remove the VIPs when the last connection ends.
  */

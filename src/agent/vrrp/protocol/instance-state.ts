@@ -104,7 +104,7 @@ export interface Instance {
   /** Earliest time to preempt a lower-priority MASTER; null if none has been seen. */
   readonly preemptFromMs: number | null;
   /**
-   * True if this instance handed over the MASTER role on request. It then does not preempt until the new MASTER
+   * True if this instance handed over on request. It then does not preempt until the new MASTER
    * disappears or lowers its priority.
    */
   readonly yielded: boolean;

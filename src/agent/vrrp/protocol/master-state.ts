@@ -85,9 +85,7 @@ function keepRole(instance: Instance, event: EventOf<'advertisement'>, nowMs: nu
  */
 function onMutualHandOver(instance: Instance, other: Address, nowMs: number): Step {
   if (instance.handingOver?.otherwise !== 'go-on') return noEffects(instance);
-  return chain(cancelHandOver(instance, `${other} is also giving up the MASTER role`, nowMs), (next) =>
-    reclaim(next, nowMs),
-  );
+  return chain(cancelHandOver(instance, `${other} is also handing over`, nowMs), (next) => reclaim(next, nowMs));
 }
 
 /** The higher address wins. An instance without a source address always loses. */

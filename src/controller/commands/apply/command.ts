@@ -54,8 +54,8 @@ export interface ApplyOptions extends SelectionOptions {
 
 const EXAMPLES = `
 Examples:
-  lvsctl apply topology.yaml                     show the plan and ask for confirmation
-  lvsctl apply topology.yaml --yes               apply without confirmation, for scripts
+  lvsctl apply topology.yaml                     show the plan, and ask before any change
+  lvsctl apply topology.yaml --yes               apply without asking, for scripts
   lvsctl apply tonight.plan                      apply a plan saved with \`plan -o\`; fails if it is out of date
   lvsctl apply topology.yaml --check             only show the changes, like \`lvsctl plan\`
   lvsctl apply topology.yaml --service shop      apply only the changes to one service
@@ -84,7 +84,7 @@ export function applyCommand(): Command {
 /** Adds the options that `apply` and `rollback` share. */
 export function addApplyOptions(command: Command): Command {
   command
-    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--yes', 'do not ask before the change (this option is required if there is no terminal)')
     .option('--check', 'only show what would change; change nothing')
     .option('--diff', 'also show the changed lines of each file (-v does this too)')
     .option(

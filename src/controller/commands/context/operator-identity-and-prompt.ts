@@ -32,8 +32,8 @@ export function createLockHolder(why: string): LockHolder {
  */
 export async function requireConfirmation(output: Output, command: string, question: string): Promise<void> {
   if (!canPrompt(output))
-    throw new Failure(EXIT.badInput, 'cannot ask for confirmation: there is no terminal', [
-      `use --yes to ${command} without confirmation`,
+    throw new Failure(EXIT.badInput, 'cannot ask whether to continue: there is no terminal', [
+      `use --yes to ${command} without being asked`,
     ]);
   if (!(await confirm(question))) throw new Failure(EXIT.interrupted, 'cancelled: nothing was changed');
 }

@@ -88,7 +88,7 @@ export function listDirectorProblems(
   const updated = states.filter(({ director }) => !failed.has(director));
   return failures.map(({ host, kind, message, hints, knows, isUnsupported }) => ({
     kind,
-    message: knows ? message : `${host} has NOT confirmed the ${verb}: ${message}`,
+    message: knows ? message : `${host} has NOT acknowledged the ${verb}: ${message}`,
     hints: knows || isUnsupported ? hints : [...hints, formatRecoveryHint(host, updated, verb, ctl)],
   }));
 }

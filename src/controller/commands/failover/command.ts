@@ -57,7 +57,7 @@ In DR and TUN mode no connection is lost. The old MASTER keeps serving until the
 then relays packets to the old one for connections that have not been synced yet.
 In NAT mode, connections that are not synced to the new MASTER are lost. lvsctl counts them before it starts.
 
-lvsctl waits for the notify commands of the new MASTER. If one fails there but not on the old MASTER, the role returns.
+lvsctl waits for the notify commands of the new MASTER. If one fails there but not on the old MASTER, the VIPs return.
 
 Examples:
   lvsctl failover                           move the only VRRP instance to the next director
@@ -70,7 +70,7 @@ Exit codes:
   0    success; the old MASTER can be shut down
   2    the new director did not take over, a director failed, or clients are not served afterwards
   3    refused because the new director cannot serve or connections would be lost; or some are not synced yet;
-       or a notify command failed, and the role has returned
+       or a notify command failed, and the VIPs have returned
   4    a director is unreachable
   5    invalid input
   6    another run holds the cluster lock
@@ -79,13 +79,15 @@ Exit codes:
 
 export function failoverCommand(): Command {
   return new Command('failover')
-    .description('Moves the VRRP MASTER role to another director. In DR and TUN mode no connection is lost.')
+    .description(
+      'Makes another director the MASTER, which moves the VIPs there. In DR and TUN mode no connection is lost.',
+    )
     .argument(
       '[instance]',
       'the VRRP instance to fail over (default: the only instance; with --to or --back, all instances)',
     )
     .option('--to <director>', 'the director that becomes MASTER (default: the BACKUP with the highest priority)')
-    .option('--back', 'move the MASTER role back to the director that the topology prefers')
+    .option('--back', 'move the VIPs back to the director that the topology prefers')
     .option(
       '--no-wait',
       'do not wait until all connections are synced to the new MASTER; the agents finish the sync on their own',

@@ -46,9 +46,9 @@ HOST is a realserver, a director, a group, or an Ansible pattern such as 'web*:!
   2. runs the command on them as root (it may reboot the host), or once on this machine with --local;
   3. waits until the health checks pass on every director and the hosts answer for the VIP, then undrains them;
   4. lets them serve for --min-healthy (by default 30s, and only the first batch), and then runs --gate.
-Directors are done last, one at a time. Each hands over its MASTER roles first and returns as BACKUP.
+Directors are done last, one at a time. Each hands over its VIPs first and returns as BACKUP.
 A director that announces VIPs by BGP is withdrawn, and must announce again before the next one starts.
-A weight override or timed drain is restored after the work. At the end, maintain verifies the cluster.
+A manual weight or timed drain is restored after the work. At the end, maintain verifies the cluster.
 A batch is never larger than the quorum of each service allows.
 
 Finished hosts are watched until the run ends. One that fails again is drained if the quorum allows.
@@ -162,7 +162,7 @@ function addLimitOptions(command: Command): Command {
       '--again',
       'when resuming an interrupted run, also repeat the maintenance on hosts that were already finished',
     )
-    .option('--force', 'do not test the notify commands of a director that takes a MASTER role over')
+    .option('--force', 'do not test the notify commands of a director that becomes MASTER')
     .option('--check', 'only show what would be done')
     .addOption(createYesOption());
 }

@@ -73,8 +73,7 @@ function printLeftovers(output: Output, { drained, withdrawn, moved, unread }: L
       `hint: run the same lvsctl maintain to resume, or lvsctl ${command} ${host} to return it to service as it is`,
     );
   };
-  if (moved.length > 0)
-    output.note('hint: to move the MASTER roles to their preferred directors, run lvsctl failover --back');
+  if (moved.length > 0) output.note('hint: to move the VIPs to their preferred directors, run lvsctl failover --back');
   for (const { realserver, owner } of drained) print(realserver, 'drained', owner, 'undrain');
   for (const { director, owner } of withdrawn) print(director, 'withdrawn', owner, 'announce');
 }

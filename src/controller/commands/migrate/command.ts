@@ -47,11 +47,11 @@ Realservers are not changed: run \`lvsctl apply\` after all directors are migrat
 
 Examples:
   lvsctl migrate lb2 --check                only show the steps and their impact
-  lvsctl migrate lb2                        show the steps and ask for confirmation
+  lvsctl migrate lb2                        show the steps, and ask before any change
   lvsctl migrate lb2 --accept-loss track_bfd
                                             migrate although lvs-agent has no such tracker
   lvsctl migrate lb2 --back                 restore keepalived with its original configuration
-  lvsctl migrate lb1 -t shop.yaml --yes     migrate without confirmation, for scripts
+  lvsctl migrate lb1 -t shop.yaml --yes     migrate without asking, for scripts
 
 Exit codes:
   0    success
@@ -69,7 +69,7 @@ export function migrateCommand(): Command {
     .argument('<director>', 'the director to migrate')
     .option('--back', 'undo the migration: replace lvs-agent with keepalived and its original configuration')
     .option('--check', 'only show what would be done')
-    .option('--yes', 'do not ask for confirmation (this option is required if there is no terminal)')
+    .option('--yes', 'do not ask before the change (this option is required if there is no terminal)')
     .option('--partial', 'migrate even if no other director can take over the VIPs, or if a director is unreachable')
     .option(
       '--accept-loss <names>',

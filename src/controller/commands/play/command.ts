@@ -45,7 +45,7 @@ interface PlayCommandOptions extends ClusterOptions {
 
 const EXAMPLES = `
 Playbooks use a subset of Ansible. The hosts need only a POSIX sh, not Python. Unsupported keywords, modules,
-arguments and filters are all reported, with their positions, before anything runs. For roles and collections,
+arguments and filters are all reported, with their positions, before anything runs. For Ansible roles and collections,
 run Ansible itself with lvsctl maintain --local. -i accepts an inventory or a topology.
 A topology adds the groups \`directors\` and \`realservers\` to its own groups.
 

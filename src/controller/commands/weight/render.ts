@@ -48,7 +48,7 @@ export function printWeightChange(
     const now = Object.entries(weights).map(([service, value]) => `weight ${value} in ${service}`);
     output.text(
       weight === null
-        ? `${realserver} has no weight override${hadOverride ? ' any more' : ''}${scope}: ${now.join(', ')}`
+        ? `${realserver} has no manual weight${hadOverride ? ' any more' : ''}${scope}: ${now.join(', ')}`
         : `${realserver} has weight ${weight} in ${abbreviateNames(services, ' and ')}${scope}, ${end}`,
     );
   }

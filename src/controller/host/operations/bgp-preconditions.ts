@@ -28,8 +28,8 @@ export function findBgpProblems({ director }: DesiredHost, facts: HostFacts): Fi
     ...routed.map((router) =>
       hostFinding(
         'host.not_on_link',
-        `the BGP peer ${router} is not in a network of this director`,
-        `Correct its \`address\`, or limit the peer with \`directors\`. Multihop sessions need \`daemon: external\`.`,
+        `the BGP router ${router} is not in a network of this director`,
+        `Correct its \`address\`, or limit the router with \`directors\`. Multihop sessions need \`daemon: external\`.`,
       ),
     ),
   ];

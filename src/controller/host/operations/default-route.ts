@@ -20,14 +20,14 @@ export const hostRouteOperation: Operation = {
   decide(desired, facts) {
     const pending = findPendingHostRoute(desired, facts);
     if (pending !== null) {
-      const why = `reverted after ${ROUTE_TRIAL_SECONDS} s unless a new SSH connection confirms that it works`;
+      const why = `reverted after ${ROUTE_TRIAL_SECONDS} s unless a new SSH connection shows that it works`;
       return toOperationResult(
         [{ sign: '+', what: `${HOST_ROUTE_LABEL} via ${pending.via}`, why, code: 'default-route' }],
         [],
         '',
       );
     }
-    if (desired.placed.returnRoute?.hostWide) return { nothing: 'the route exists and is confirmed' };
+    if (desired.placed.returnRoute?.hostWide) return { nothing: 'the route exists and is tested' };
     const obsolete = facts.placed.returnRoute?.hostWide ? facts.network.halfVias : [];
     const hasGatewayFile = facts.files[MANAGED_PATHS.hostRoute] !== undefined;
     return toOperationResult(

@@ -139,7 +139,7 @@ function describeBgpEntry({ path, before, after }: SettingDifference): ClusterCh
   const isPeer = path[1] === 'peers';
   const read = (key: string): string => formatSetting((isSettings(entry) && entry.get(key)) || '', [...path, key]);
   const what = isPeer
-    ? `bgp peer ${path[2]} (${read('address')}, AS ${read('asn')})`
+    ? `bgp router ${path[2]} (${read('address')}, AS ${read('asn')})`
     : `announcement ${path[2]} ${read('vips')}`;
   return { sign: before === undefined ? '+' : '-', path, what };
 }

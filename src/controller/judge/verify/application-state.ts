@@ -43,7 +43,7 @@ function verifyCommands(director: string, own: NotifyState, nowMs: number): Find
     [
       'state.confirm_unknown',
       describeUnknownAnswer(own),
-      'check the service that the command asks; no role moves for this',
+      'check the service that the command asks; no VIP moves for this',
     ],
     [
       'state.command_out_of_order',

@@ -288,7 +288,7 @@ async function findDroppingDirector(
   const forwarded = await hosts.read(name, routeLookupFact, { to: client, from, arrivesOn: device });
   const isRouter = isForwarding(routing, client, device);
   if (isRouter && forwarded !== null) return undefined;
-  const effect = isRouter && !isVipLocal ? 'which drops them whenever it holds the VIP' : 'which drops them';
+  const effect = isRouter && !isVipLocal ? 'which drops them whenever it has the VIP' : 'which drops them';
   return {
     code: 'path.answer_dropped',
     message: `${destination.name} routes its answers from ${source} to clients on other networks ${describeRoute(answer)}. That is the director ${name}, ${effect}`,

@@ -137,7 +137,7 @@ function findUnmanagedRival({ name, foreignPeers }: Election, master: Member): F
   const { lastAdvert, since, advertIntervalMs } = master.instance;
   if (lastAdvert == null || !foreignPeers.some((peer) => peer === lastAdvert.source)) return [];
   if (!hasRecentAdvert(master) || lastAdvert.at - since < 4 * advertIntervalMs) return [];
-  const message = `${name} has 2 MASTERs: ${master.director} and the unmanaged peer ${lastAdvert.source}`;
+  const message = `${name} has 2 MASTERs: ${master.director} and the unmanaged router ${lastAdvert.source}`;
   return [createFinding('state.multiple_masters', { instance: name }, message, [ALLOW_VRRP_HINT])];
 }
 

@@ -28,7 +28,7 @@ export interface DrainOwnership {
    * means none.
    */
   readonly ours: readonly string[] | null;
-  /** The realserver's weight overrides that `lvsctl maintain` did not create. */
+  /** The realserver's manual weights that `lvsctl maintain` did not create. */
   readonly others: readonly OverrideState[];
 }
 

@@ -1,4 +1,4 @@
-/** Sets and resets weight overrides and shares on all directors in parallel, and confirms them in every IPVS table. */
+/** Sets and resets manual weights and shares on all directors in parallel, and confirms them in every IPVS table. */
 
 import type { AgentState } from '../../../model/status/agent-state.ts';
 import { hasCapability } from '../../../model/status/capabilities.ts';
@@ -73,7 +73,7 @@ export async function resetWeights(
   return await confirm(broadcast, (state) =>
     targets
       .filter((target) => listOverrides([state], target).some(({ service }) => service !== null))
-      .map(({ realserver }) => `${realserver} still has a weight override`),
+      .map(({ realserver }) => `${realserver} still has a manual weight`),
   );
 }
 

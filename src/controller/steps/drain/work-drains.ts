@@ -3,7 +3,7 @@
  *
  * - A drain belongs to the work that is identified by the drain's reason text.
  * - Someone else's drain without an end time is left unchanged, because it already keeps traffic away.
- * - A weight override or a drain with an end time does not keep traffic away reliably. If the work's drain replaces
+ * - A manual weight or a drain with an end time does not keep traffic away reliably. If the work's drain replaces
  *   such an override, the override is restored later.
  */
 import type { AgentState, OverrideState } from '../../../model/status/agent-state.ts';
@@ -93,7 +93,7 @@ export interface DrainRelease {
 
 /**
  * Decides how to end the work's drains of a realserver.
- * @param claim - null removes every drain and weight override, like `lvsctl undrain`
+ * @param claim - null removes every drain and manual weight, like `lvsctl undrain`
  */
 export function planDrainRelease(
   states: readonly AgentState[],

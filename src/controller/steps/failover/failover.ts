@@ -238,7 +238,7 @@ async function releaseHolds({ move, directors, warn }: HandOverOptions, held: Re
     } catch (error) {
       if (!held.has(name)) return;
       const cause = toHostFailure(name, error).message;
-      warn(`${name}: it may stay BACKUP for up to ${HOLD_MS / 1_000} s, because its hold was not released: ${cause}`);
+      warn(`${name}: it may stay BACKUP for up to ${HOLD_MS / 1_000} s, because its hold was not ended: ${cause}`);
     }
   };
   await Promise.all(move.others.map(release));

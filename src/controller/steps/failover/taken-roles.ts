@@ -27,7 +27,7 @@ export function findTakenRoles(
     const directors = (masters.get(name) ?? []).map(([, director]) => director);
     const other = directors.find((director) => director !== target);
     if (other !== undefined) return `${other} has taken ${name} over from ${target} during the failover`;
-    return directors.length === 0 ? `${target} has lost the MASTER role of ${name} during the failover` : [];
+    return directors.length === 0 ? `${target} has stopped being MASTER of ${name} during the failover` : [];
   });
 }
 
@@ -45,7 +45,7 @@ export function listPreemptionWarnings(
       const name = names.find((own) => preempting.has(own) && getPriority(other, own) > getPriority(to, own));
       return name === undefined
         ? []
-        : `${other} can take ${name} from ${to} within seconds, because it preempts and has a higher priority; to keep the role on ${to}, set preempt: false`;
+        : `${other} can take ${name} from ${to} within seconds, because it preempts and has a higher priority; to keep the VIPs on ${to}, set preempt: false`;
     }),
   );
 }

@@ -97,7 +97,7 @@ function listLosses(
       ...(ports.length === 0
         ? []
         : [
-            `nothing listens on ${formatVipPorts(ports)} on ${to}, although a program did on ${from}; start it on ${to}, or move the role back with lvsctl failover --to ${from}`,
+            `nothing listens on ${formatVipPorts(ports)} on ${to}, although a program did on ${from}; start it on ${to}, or move the VIPs back with lvsctl failover --to ${from}`,
           ]),
       ...trackers.map((alarm) => `${to}: ${alarm}; it was up on ${from}`),
     ];

@@ -48,5 +48,5 @@ async function returnRole(options: TestedHandOverOptions, problem: string): Prom
   const remark = failsThereToo ? ', and a notify command has failed there too' : '';
   if (result.outcome === 'done') return { outcome: 'returned', message: `${cause}; ${from} is MASTER again${remark}` };
   const why = result.outcome === 'failed' ? `: ${result.message}` : '';
-  return { outcome: 'failed', message: `${cause}; the role could not return to ${from}${why}` };
+  return { outcome: 'failed', message: `${cause}; the VIPs could not return to ${from}${why}` };
 }

@@ -56,7 +56,7 @@ export function labelAnnouncement({ own, isStale, isRouted }: AnnouncementRow): 
     return { mark: 'backup', word: own.state, tone: 'attention' };
   if (!isRouted) return { mark: 'fault', word: own.state === 'announced' ? 'no route' : own.state, tone: 'bad' };
   return own.isStandby
-    ? { mark: 'backup', word: 'standby', tone: 'plain' }
+    ? { mark: 'backup', word: 'reserve', tone: 'plain' }
     : { mark: 'master', word: 'announced', tone: 'good' };
 }
 

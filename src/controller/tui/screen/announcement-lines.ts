@@ -30,7 +30,7 @@ export function buildAnnouncementLines(context: ViewContext, width: number): Ann
 
 function toEntry(row: AnnouncementRow): Entry {
   const label = labelAnnouncement(row);
-  const hasShare = label.mark === 'master' || (label.word === 'standby' && /^[1-9]/.test(row.share));
+  const hasShare = label.mark === 'master' || (label.word === 'reserve' && /^[1-9]/.test(row.share));
   return { director: row.director.name, label: hasShare ? { ...label, word: row.share } : label };
 }
 

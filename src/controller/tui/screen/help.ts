@@ -34,7 +34,7 @@ const OPERATION_KEYS: readonly (readonly [string, string])[] = [
   ['F', 'fail over a VRRP instance'],
   ['M', 'run a command on the marked or selected hosts with lvsctl maintain'],
   ['s', "open a shell on the row's host"],
-  ['', 'each change shows its plan and asks for confirmation'],
+  ['', 'each change shows its plan and asks first'],
 ];
 
 export function renderHelp({ ui, isReadonly }: Model, width: number): string[] {

@@ -73,7 +73,7 @@ function renderDialogScreen(model: Model, dialog: Dialog, { columns, rows }: Siz
   const area = { width: columns, height: lines.length + FRAME.rows };
   const box = renderPanel({ title: '', tone: 'plain', lines }, area, theme);
   const header = renderHeader(model, columns).slice(0, room - lines.length);
-  const footer = theme.paint('dim', 'arrows select, Enter confirms, Esc cancels');
+  const footer = theme.paint('dim', 'arrows select, Enter accepts, Esc cancels');
   return { lines: [...fillLines([...header, ...box], rows - 1), footer], pageRows: 1 };
 }
 

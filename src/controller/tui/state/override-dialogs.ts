@@ -1,4 +1,4 @@
-/** The dialogs that block clients and that remove blocks, weight overrides and drains. Does no I/O. */
+/** The dialogs that block clients and that remove blocks, manual weights and drains. Does no I/O. */
 
 import { formatQuantity } from '../../../model/input-limits.ts';
 import { describeOverride, type Override } from '../data/overrides.ts';

@@ -34,7 +34,7 @@ export const bgpView: TopView = {
     if (row === undefined) return [];
     const [why, sessions] = [explainRow(row), (listSessions(row) ?? []).map(describeSession)];
     return why
-      ? [`Role and sessions of ${row.director.name}`, ...splitReason(why), ...sessions]
+      ? [`Routes and sessions of ${row.director.name}`, ...splitReason(why), ...sessions]
       : [`Sessions of ${row.director.name}`, ...sessions];
   },
   operationHints: [],

@@ -1,4 +1,4 @@
-/** View 8 of `lvsctl top`: the blocked clients, weight overrides and drains, with the time that each has left. */
+/** View 8 of `lvsctl top`: the blocked clients, manual weights and drains, with the time that each has left. */
 
 import { formatAge } from '../../../model/status/format-age.ts';
 import { listOverrides, type Override } from '../data/overrides.ts';
@@ -8,7 +8,7 @@ import { getEmptyMessage, NO_TARGET, type TopView, type ViewContext } from './vi
 
 export const overridesView: TopView = {
   name: 'overrides',
-  description: 'blocked clients, weight overrides and drains, with their remaining time',
+  description: 'blocked clients, manual weights and drains, with their remaining time',
   list: (context, settings) => createListing(buildTable(context), settings),
   describe: ({ cluster }, key) => {
     const override = listOverrides(cluster).find((candidate) => getKey(candidate) === key);
@@ -61,7 +61,7 @@ function buildTable({ cluster }: ViewContext): TableDefinition<Override> {
     ],
     rows: listOverrides(cluster),
     getKey,
-    caption: 'Blocked clients, weight overrides and drains',
-    empty: getEmptyMessage(cluster, 'no blocks, weight overrides or drains'),
+    caption: 'Blocked clients, manual weights and drains',
+    empty: getEmptyMessage(cluster, 'no blocks, manual weights or drains'),
   };
 }

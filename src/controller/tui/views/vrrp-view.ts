@@ -43,7 +43,7 @@ export const vrrpView: TopView = {
     const row = buildRows(context).find((candidate) => candidate.key === key);
     if (row === undefined) return [];
     const reasons = context.cluster.directors.flatMap(({ state }) => (state && explainServing(state, row.name)) ?? []);
-    const caption = `${reasons.length > 0 ? 'Roles and last' : 'Last'} transitions of ${row.name} (UTC)`;
+    const caption = `${reasons.length > 0 ? 'States and last' : 'Last'} transitions of ${row.name} (UTC)`;
     return [caption, ...reasons.flatMap(splitReason), ...formatTransitions(context, row.name)];
   },
   operationHints: ['F failover'],

@@ -66,7 +66,7 @@ export const NOTIFY_KEYWORDS = section(notify, '', {
   lower_priority: 'notify_master_rx_lower_pri',
   name: lacking('not exported; keepalived passes the name of the block, so rename the block'),
   retries: lacking('not exported; keepalived runs a command only once'),
-  confirm: lacking('not exported; keepalived does not confirm the work of a command'),
+  confirm: lacking('not exported; keepalived does not test the work of a command'),
   ...RUN_AS,
   timeout: null,
 });

@@ -48,7 +48,7 @@ const bfd = alternatives<Stored<typeof bfdTimers.shape> | null>(BFD, {
   map: asStored(bfdTimers),
 });
 
-export const peer = record('a BGP peer', {
+export const peer = record('a BGP router', {
   address: required(
     hostAddress,
     'The address of the router, in a network of the directors. The session carries the VIPs of the same address family.',
@@ -138,7 +138,7 @@ export const announcement = record('an announcement', {
   standby: defaulted(
     list(name),
     '[]',
-    'The directors that announce with a worse MED and a longer AS path. They get traffic only when no other director announces, and need not be in `directors`.',
+    'The directors in reserve, which announce with a worse MED and a longer AS path. They get traffic only when no other director announces, and need not be in `directors`.',
     'By default all directors share the traffic.',
     '[lb2]',
   ).storedAs('standby'),
@@ -205,7 +205,7 @@ export const bgp = record('BGP settings', {
     named(peerName, peer),
     '{}',
     'The routers to which the directors announce the VIPs. Required with `daemon: bird`.',
-    'An external daemon has its own list of peers.',
+    'An external daemon has its own list of routers.',
     '{ router: { address: 192.0.2.1, asn: 64512 } }',
   ),
   announce: required(

@@ -81,7 +81,7 @@ const notifyKeys = record('commands to run on state transitions', {
     'any',
   ).storedAs('any'),
   lower_priority: command(
-    'on a MASTER that hears another MASTER and keeps its role, as at the end of a split brain. Use it to reclaim something outside the cluster, such as a floating IP address. The command can run several times for one split brain, and also after preemption',
+    'on a MASTER that hears another MASTER and stays MASTER, as at the end of a split brain. Use it to reclaim something outside the cluster, such as a floating IP address. The command can run several times for one split brain, and also after preemption',
     'reclaim',
   ).storedIfSet('lowerPriority'),
   name: optional(

@@ -45,7 +45,7 @@ export const topology = record(
     ).storedAs('firewall', { schema: unchecked() }),
     directors: required(
       named(name, director, 1),
-      'The load balancers: the hosts that hold the VIPs and run IPVS.',
+      'The load balancers: the hosts that have the VIPs and run IPVS.',
       '{ lb1: { dip: { eth1: 192.0.2.11 } } }',
       [],
     ),

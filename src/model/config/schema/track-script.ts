@@ -18,7 +18,7 @@ export const trackerWeight = withSchema(integer(-253, 253), storedInteger(-254, 
 export const onFailField = defaulted(
   oneOf('fault', 'hand_over'),
   'fault',
-  'What happens while a tracker with weight 0 is down. With `fault`, the instance goes to FAULT, even on the last director. With `hand_over`, the MASTER role moves to a director whose trackers are up, and stays if there is none. This needs no preemption.',
+  'What happens while a tracker with weight 0 is down. With `fault`, the instance goes to FAULT, even on the last director. With `hand_over`, the VIPs move to a director whose trackers are up, and stay if there is none. This needs no preemption.',
   'The default is `fault`, because for a database no owner of the VIP is better than the wrong one.',
   'hand_over',
 ).storedIfSet('onFail');
@@ -71,7 +71,7 @@ const keys = {
     runs,
     '1',
     'How many runs in a row must succeed before a failed script counts as up again.',
-    'By default one successful run is enough. Marking a script up too early does little harm, because a recovered director takes the MASTER role back only if `preempt` is enabled.',
+    'By default one successful run is enough. Marking a script up too early does little harm, because a recovered director takes the VIPs back only if `preempt` is enabled.',
     '2',
   ).storedAs('rise'),
   fall: defaulted(

@@ -99,7 +99,7 @@ export const instance = perDirectorRecord('a VRRP instance', '{ lb2: { interface
     '3, or 2 for an instance without `vips`',
     'The VRRP protocol version.',
     '2',
-    'The default is version 3, because it supports IPv6 and sub-second intervals. Use version 2 for older peers. Only version 2 can send an advertisement without an address.',
+    'The default is version 3, because it supports IPv6 and sub-second intervals. Use version 2 beside older routers. Only version 2 can send an advertisement without an address.',
   ),
   interface: optional(
     interfaceName,

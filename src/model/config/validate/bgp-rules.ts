@@ -56,7 +56,7 @@ function checkDirectorCounts({ config: { bgp }, report }: RuleContext): void {
         expected: `at most ${directors.length}`,
       });
     if (directors.every((director) => standby.includes(director)))
-      report(['bgp', 'announce', name, 'standby'], 'all directors are on standby, so all of them would get traffic', {
+      report(['bgp', 'announce', name, 'standby'], 'all directors are in `standby`, so all of them would get traffic', {
         expected: 'at least one director that is not in `standby`',
       });
   }
@@ -73,7 +73,7 @@ function checkVipOwners({ config, report }: RuleContext): void {
   const hosts = new Map<Address, string>([
     ...directors.flatMap(({ name, dips }) => dips.map(({ address }) => [address, `director ${name}`] as const)),
     ...realservers.flatMap(({ name, rips }) => rips.map((rip) => [rip, `realserver ${name}`] as const)),
-    ...bgp.peers.map(({ name, address }) => [address, `BGP peer ${name}`] as const),
+    ...bgp.peers.map(({ name, address }) => [address, `BGP router ${name}`] as const),
   ]);
   const entries = bgp.announcements.flatMap(({ name, vips }) =>
     vips.map((vip, index) => ({ vip, steps: ['bgp', 'announce', name, 'vips', index] })),
@@ -100,9 +100,9 @@ function checkPeers({ config: { bgp, directors }, report }: RuleContext): void {
       .find((other) => other.address === address && other.directors.some((one) => peer.directors.includes(one)));
     const director = directors.find(({ dips }) => dips.some((dip) => dip.address === address));
     if (director !== undefined) report(at('address'), `${address} is the address of director ${director.name}`);
-    if (twin !== undefined) report(at('address'), `${address} is already the address of the peer ${twin.name}`);
+    if (twin !== undefined) report(at('address'), `${address} is already the address of the router ${twin.name}`);
     if (isLinkLocal(address))
-      report(at('address'), 'a link-local peer is not supported', { expected: 'a global address of the router' });
+      report(at('address'), 'a link-local router is not supported', { expected: 'a global address of the router' });
     if (password?.source === 'literal' && !BGP_PASSWORD.pattern.test(password.value))
       report(at('password'), 'BIRD cannot use this password', { expected: BGP_PASSWORD.format });
   }

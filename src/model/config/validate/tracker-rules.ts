@@ -243,7 +243,7 @@ function warnAboutClusterWideFault(context: RuleContext): void {
   for (const instance of config.instances) {
     for (const { kind, weight, handsOver, label, steps } of listTrackers(instance, context)) {
       if (kind !== 'services' || weight !== 0 || handsOver) continue;
-      const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds ${instance.vips.map(({ address }) => address).join(', ') || 'the MASTER role'}`;
+      const message = `${label} usually fails on all directors at once; with weight 0 they all go to FAULT, and no director ${instance.vips.length > 0 ? `has ${instance.vips.map(({ address }) => address).join(', ')}` : 'is MASTER'}`;
       const hint =
         'a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER';
       report(steps, message, { severity: 'warning', expected: hint });

@@ -244,7 +244,7 @@ describe('the successor', () => {
     segment.clock.advance(0);
     expect([showVipHolders(a, b), b.getReport()]).toMatchObject([
       '.X',
-      { state: 'MASTER', cause: '10.9.0.1 handed over the MASTER role' },
+      { state: 'MASTER', cause: '10.9.0.1 handed over' },
     ]);
   });
 

@@ -106,13 +106,13 @@ describe('a failed director', () => {
       'gets the drain from a peer',
       'ab',
       false,
-      'error: lb2 has NOT confirmed the drain: lb2: no route\nhint: if lb2 is down, it will get the drain from lb1 before it can become MASTER; otherwise fix the error and run this command again\n',
+      'error: lb2 has NOT acknowledged the drain: lb2: no route\nhint: if lb2 is down, it will get the drain from lb1 before it can become MASTER; otherwise fix the error and run this command again\n',
     ],
     [
       'needs the command repeated if there is no peer sync key',
       null,
       false,
-      'error: lb2 has NOT confirmed the drain: lb2: no route\nhint: run this command again when lb2 is available, or run on lb2: lvs-agent ctl drain REALSERVER\n',
+      'error: lb2 has NOT acknowledged the drain: lb2: no route\nhint: run this command again when lb2 is available, or run on lb2: lvs-agent ctl drain REALSERVER\n',
     ],
     ['gets no hint if it confirmed the drain before it failed', 'ab', true, 'error: lb2: no route\n'],
   ])('%s', (_what, key, knows, text) => {

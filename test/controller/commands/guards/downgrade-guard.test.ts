@@ -23,5 +23,5 @@ it('apply refuses to replace an agent whose state is unreadable', async () => {
 });
 
 it('apply --allow-downgrade goes on to the confirmation', async () => {
-  await expect(applyToUnreadableAgent('--allow-downgrade')).rejects.toThrow('confirmation');
+  await expect(applyToUnreadableAgent('--allow-downgrade')).rejects.toThrow('whether to continue');
 });

@@ -175,7 +175,7 @@ describe('desired host state', () => {
         forwarded: { from: 'fd77:2::23', interfaces: ['eth1', 'eth2'] },
       },
       { family: 6, protocol: 'udp', port: 8848, purpose: 'connection sync' },
-      { family: 6, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
+      { family: 6, protocol: 'udp', port: 8112, purpose: 'peer sync' },
       { family: 6, protocol: 'tcp', port: 8112, source: 'fd77:1::12', isResync: true },
       { protocol: 'icmpv6', port: 2, halfSeen: true, destination: 'fd77:1::100' },
       { protocol: 'icmpv6', port: 2, halfSeen: true, destination: 'fd77:1::101' },
@@ -294,7 +294,7 @@ services:
       { family: 4, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 4, protocol: 'tcp', port: 80, halfSeen: true, purpose: 'service http' },
       { family: 4, protocol: 'udp', port: 8848, purpose: 'connection sync' },
-      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
+      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer sync' },
       { family: 4, protocol: 'tcp', port: 8112, source: '10.77.1.12', isResync: true },
       { family: 4, protocol: 'udp', port: 8848, source: '10.77.1.11', isResync: true },
       { family: 4, protocol: 'icmp', port: 3, halfSeen: true, destination: '10.77.1.100' },
@@ -322,7 +322,7 @@ services:
       { family: 6, protocol: 'vrrp', port: null, purpose: 'VRRP' },
       { family: 6, protocol: 'icmpv6', port: 135, purpose: 'IPv6 neighbour discovery' },
       { family: 6, protocol: 'icmpv6', port: 136, purpose: 'IPv6 neighbour discovery' },
-      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer state sync' },
+      { family: 4, protocol: 'udp', port: 8112, purpose: 'peer sync' },
     ]);
   });
 

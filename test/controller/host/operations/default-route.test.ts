@@ -25,10 +25,10 @@ describe('host-wide default route', () => {
 
   it('is unchanged if present and confirmed, also during the add-only phase', () => {
     expect(hostRouteOperation.decide(hostWide, confirmed, CONTEXT)).toEqual({
-      nothing: 'the route exists and is confirmed',
+      nothing: 'the route exists and is tested',
     });
     expect(hostRouteOperation.decide(buildAddOnlyState(web1, confirmed), confirmed, CONTEXT)).toEqual({
-      nothing: 'the route exists and is confirmed',
+      nothing: 'the route exists and is tested',
     });
     expect(hostRouteOperation.decide(web1, convergedFacts(web1), CONTEXT)).toEqual({
       nothing: 'the default route is not managed',

@@ -186,7 +186,7 @@ describe('existing drains', () => {
   it.each([
     ['all services', {}],
     ['one service', inHttp],
-  ])('drains a realserver with a weight override in %s, and restores the override', async (_title, scope) => {
+  ])('drains a realserver with a manual weight in %s, and restores the override', async (_title, scope) => {
     const cluster = new FakeMaintenanceCluster();
     cluster.overrides.push(weight);
     expect((await cluster.maintain(['web1'], scope)).stop).toBeNull();

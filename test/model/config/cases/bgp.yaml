@@ -48,7 +48,7 @@ bgp:
 #! 13:19: bgp.announce.two.vips[0]: 10.9.0.4 is already listed in bgp.announce.one.vips[3], and a VIP can have only one owner (expected the address in only one of the two places)
 #! 13:29: bgp.announce.two.vips[1]: 10.0.0.2 cannot be a VIP: it is the address of director lb2
 #! 13:39: bgp.announce.two.vips[2]: 10.0.0.21 cannot be a VIP: it is the address of realserver web1
-#! 13:50: bgp.announce.two.vips[3]: 10.0.0.254 cannot be a VIP: it is the address of BGP peer router
+#! 13:50: bgp.announce.two.vips[3]: 10.0.0.254 cannot be a VIP: it is the address of BGP router router
 --- # BIRD without an AS number and peers
 cluster: a
 directors:
@@ -105,7 +105,7 @@ bgp:
 #! 9:60: bgp.announce.public.directors[1]: unknown director 'lb22' (expected lb1, lb2; did you mean 'lb2'?)
 #! 9:66: bgp.announce.public.directors[2]: lb1 is listed twice
 #! 9:112: bgp.announce.b.min_directors: fewer than 3 directors announce b (expected at most 2)
-#! 9:124: bgp.announce.b.standby: all directors are on standby, so all of them would get traffic (expected at least one director that is not in `standby`)
+#! 9:124: bgp.announce.b.standby: all directors are in `standby`, so all of them would get traffic (expected at least one director that is not in `standby`)
 --- # peers that a director cannot use
 cluster: a
 directors:
@@ -121,7 +121,7 @@ bgp:
     own: { address: 10.0.0.2, asn: 64512, directors: [lb1] }
   announce: { public: { vips: [10.9.0.1, "fd09::1"] } }
 #! 9:55: bgp.peers.one.password: BIRD cannot use this password (expected 1 to 80 printable ASCII characters, without double quotes and backslashes)
-#! 10:21: bgp.peers.two.address: 10.0.0.254 is already the address of the peer one
+#! 10:21: bgp.peers.two.address: 10.0.0.254 is already the address of the router one
 #! 10:56: bgp.peers.two.interface: the session needs an IPv4 `dip` on eth9, which is missing on lb1, lb2 (expected such a `dip` on each director)
 #! 11:21: bgp.peers.six.address: the session needs an IPv6 `dip`, which is missing on lb1, lb2 (expected such a `dip` on each director)
 #! 12:21: bgp.peers.own.address: 10.0.0.2 is the address of director lb2

@@ -81,8 +81,8 @@ services:
   open: { listen: 10.0.0.9:81, mode: dr, realservers: [{ name: web1, checks: [{ tcp: 81 }] }, web2] }
   http: { listen: 10.0.0.9:80, mode: dr, checks: [{ tcp: 80 }] }
 #! 5:77: vrrp.one.track.services[0]: service open can never be down: its realservers without checks (web2) always count as up, and their weight of 1 meets the quorum of 1 (expected health checks for the realservers of the tracked service)
-#! 5:77: warning: vrrp.one.track.services[0]: service open usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds 10.0.0.9 (expected a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER)
-#! 5:83: warning: vrrp.one.track.services[1]: service http usually fails on all directors at once; with weight 0 they all go to FAULT, and no director holds 10.0.0.9 (expected a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER)
+#! 5:77: warning: vrrp.one.track.services[0]: service open usually fails on all directors at once; with weight 0 they all go to FAULT, and no director has 10.0.0.9 (expected a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER)
+#! 5:83: warning: vrrp.one.track.services[1]: service http usually fails on all directors at once; with weight 0 they all go to FAULT, and no director has 10.0.0.9 (expected a non-zero weight, so that a failure on all directors lowers their priorities equally and one director stays MASTER)
 --- # a weight on the instance's own interface
 cluster: a
 directors: { lb1: { dip: { eth1: 10.0.0.1, eth0: 10.1.0.1 } }, lb2: { dip: { eth0: 10.1.0.2, eth1: 10.0.0.2 } } }

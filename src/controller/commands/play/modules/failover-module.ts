@@ -28,7 +28,7 @@ export async function failoverFrom(
   await watch.settle();
   return watch.objection === null
     ? moveRoles(context, director, request)
-    : createRefusal(`no role was moved: ${watch.objection}`);
+    : createRefusal(`no VIP was moved: ${watch.objection}`);
 }
 
 /** Moves all MASTER roles away from a director that has failed. */

@@ -136,12 +136,7 @@ function buildExternalVipsEntry(directors: readonly ImportedDirector[], notes: I
     for (const address of listListenAddresses(listen))
       if (!held.has(address) && !external.has(address)) external.set(address, at);
   for (const [address, at] of external)
-    notes.add(
-      'decide',
-      at,
-      address,
-      'no vrrp_instance holds this address, so something else must add it to a director',
-    );
+    notes.add('decide', at, address, 'no vrrp_instance has this address, so something else must add it to a director');
   const [at] = external.values();
   return at === undefined ? null : entry('external_vips', values([...external.keys()], at), at, EXTERNAL_VIPS_COMMENT);
 }

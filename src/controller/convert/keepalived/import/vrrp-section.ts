@@ -58,7 +58,7 @@ function buildInstanceEntry(
 }
 
 const PEERS_COMMENT =
-  'DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.';
+  'DECIDE: these VRRP routers are not directors in this topology. To manage them, import their keepalived.conf too.';
 
 /**
  * Builds the `interface` entry of each director. The entries are omitted if, on every director, the instance uses the

@@ -32,7 +32,7 @@ it('keeps an incident open while one director still sees the problem', () => {
 });
 
 it.each([
-  ['a planned failover', [vrrp('lb2', 'MASTER', '10.0.0.1 handed over the MASTER role'), vrrp('lb1', 'BACKUP')], []],
+  ['a planned failover', [vrrp('lb2', 'MASTER', '10.0.0.1 handed over'), vrrp('lb1', 'BACKUP')], []],
   ['the first election', [vrrp('lb1', 'MASTER', 'no advertisements from another MASTER')], []],
   ['a crash of the MASTER', [vrrp('lb2', 'MASTER', '10.0.0.1 stopped advertising')], ['error']],
   ['its return', [vrrp('lb2', 'MASTER', '10.0.0.1 stopped advertising'), vrrp('lb1', 'BACKUP')], []],

@@ -31,7 +31,7 @@ vrrp:
     advert_interval: 1s
     garp: { refresh: 0s }
     priority: { lb1: 100, lb2: 90 }
-    # DECIDE: these VRRP peers are not directors in this topology. To manage them, import their keepalived.conf too.
+    # DECIDE: these VRRP routers are not directors in this topology. To manage them, import their keepalived.conf too.
     peers: [198.51.100.13]
     # The auth_pass from lb1.conf:30. keepalived uses at most 8 bytes, and none from a # or ! on.
     authentication: { pass: "${env:VRRP_PASS_V1}", type: ah }
