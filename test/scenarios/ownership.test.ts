@@ -101,6 +101,18 @@ describe('ownership', { tags: ['hosts'], timeout: 300_000 }, () => {
     expect(await lvsctl(5, 'destroy', path, '--limit', 'wbe1', '--yes')).toContain('did you mean web1?');
   });
 
+  it('destroy --partial says that it forgets a removed host which it cannot reach', async () => {
+    await lvsctl(0, 'apply', topology('shop', 'lb1', [WEB1, WEB2]), '--yes');
+    const path = topology('shop', 'lb1', [WEB1]);
+    const inventory = readFileSync(join(folder, 'hosts.yaml'), 'utf8');
+    write('hosts.yaml', inventory.replace(/(web2:.*ansible_user: )\w+/, '$1missing'));
+    await lvsctl(0, 'apply', path, '--yes');
+    expect(await lvsctl(7, 'destroy', path, '--limit', 'web2', '--partial')).toContain('no longer list web2');
+    expect(await lvsctl(0, 'plan', path)).not.toContain('web2');
+    write('hosts.yaml', inventory);
+    await lvsctl(0, 'destroy', path, '--limit', 'web2', '--yes');
+  });
+
   it('a realserver with a new name is not cleaned up', async () => {
     const inventory = readFileSync(join(folder, 'hosts.yaml'), 'utf8');
     write(

@@ -102,10 +102,13 @@ export function requireNoMembers({ shared }: RefreshableSnapshot, outside: reado
 }
 
 /**
- * Deletes hosts from the directors' list of removed hosts.
+ * Deletes hosts from the directors' list of removed hosts, and returns those that were on it.
  * @throws HostError, ConnectionFailure
  */
-export async function forgetRemovedHosts({ hostSnapshots }: RefreshableSnapshot, names: readonly string[]) {
+export async function forgetRemovedHosts(
+  { hostSnapshots, shared }: RefreshableSnapshot,
+  names: readonly string[],
+): Promise<string[]> {
   for (const reading of names.length === 0 ? [] : hostSnapshots) {
     if (!('facts' in reading) || reading.target.wanted.director === null) continue;
     await writeRemovedHosts(
@@ -113,4 +116,5 @@ export async function forgetRemovedHosts({ hostSnapshots }: RefreshableSnapshot,
       readRemovedHosts([reading.facts]).filter(({ name }) => !names.includes(name)),
     );
   }
+  return names.filter((name) => shared.removed?.hosts.some((host) => host.name === name));
 }

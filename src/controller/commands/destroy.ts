@@ -121,15 +121,20 @@ async function destroySelection(
   if (options.check || (failures.length > 0 && !options.partial))
     return printPlanOnly(snapshot, destroyPlan, options, output);
   const outsideNames = only === null ? [] : outside.map(({ target }) => target.wanted.host);
+  const forget = async (): Promise<void> => {
+    for (const name of await forgetRemovedHosts(members, outsideNames))
+      output.note(`the directors no longer list ${name} as a host that needs a clean-up`);
+  };
   if (isClean(plans)) {
-    await forgetRemovedHosts(members, outsideNames);
-    return printPlanOnly(snapshot, destroyPlan, options, output);
+    const code = printPlanOnly(snapshot, destroyPlan, options, output);
+    await forget();
+    return code;
   }
   if (only !== null) requireHostsUnused(members, listHostsWithChanges(plans), empty);
   output.styledNote(formatPlan(plans, output.messageStyle, false));
   if (!options.yes) await confirmDestroy(output, snapshot.config.cluster, only);
   const outcomes = await executeDestroy(snapshot, destroyPlan, options.lockWaitMs, output);
-  if (outcomes.every((outcome) => outcome === 'done')) await forgetRemovedHosts(members, outsideNames);
+  if (outcomes.every((outcome) => outcome === 'done')) await forget();
   return toExitCode([...failures.map(({ kind }): Outcome => kind), ...outcomes]);
 }
 
@@ -202,7 +207,7 @@ async function buildDestroyPlan(
 
 function planHostDestroy(reading: HostSnapshot, { shared }: RefreshableSnapshot): HostPlan {
   const { host, director, wasDirector } = reading.target.wanted;
-  const hasAgent = wasDirector && 'facts' in reading && reading.facts.directorOf !== null;
+  const hasAgent = wasDirector && ('failure' in reading || reading.facts.directorOf !== null);
   return {
     host,
     role: director === null && !hasAgent ? 'realserver' : 'director',
