@@ -46,9 +46,12 @@ export async function installLvsctl(source: 'tarball' | 'git', npmVersion: numbe
   // `sh -e` ignores a failure before `&&`, but not that of a subshell.
   const install =
     source === 'git'
-      ? findCommand('docs/installation.md', 'npm install -g --install-links').replace('URL', `file://${home}/lvsctl`)
+      ? findCommand('docs/reference/platforms.md', 'npm install -g --install-links').replace(
+          'URL',
+          `file://${home}/lvsctl`,
+        )
       : `(cd lvsctl; ${findCommand('README.md', 'npm pack')})`;
-  const linkManual = npmVersion >= 12 ? findCommand('docs/installation.md', 'mkdir -p ~/.local/share/man') : ':';
+  const linkManual = npmVersion >= 12 ? findCommand('docs/reference/platforms.md', 'mkdir -p ~/.local/share/man') : ':';
   const { stdout: registry } = await execa('npm', ['config', 'get', 'registry'], { cwd: home });
   const kept = Object.entries(process.env).filter(([name]) =>
     /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name),

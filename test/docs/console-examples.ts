@@ -1,7 +1,7 @@
 /** Splits the `console` blocks of the manual into commands with their output, and compares output. */
 
 /** The pages whose examples need hosts. test/lab/manual.test.ts runs them. */
-export const LAB_PAGES = { walkthrough: 'docs/lab.md', plan: 'docs/plan-and-apply.md' };
+export const LAB_PAGES = { walkthrough: 'docs/lab.md', plan: 'docs/plan-and-apply.md', readme: 'README.md' };
 
 export function parseConsoleBlock(body: string) {
   const [before, ...examples] = body.split(/^\$ /m);

@@ -70,7 +70,7 @@ it('the example plan is what lvsctl prints', { timeout: TIMEOUT_MS }, async () =
   );
   await expectSuccess('export PATH="$PWD/bin:$PATH"; lvsctl lab up; lvsctl apply --yes');
   await writeFile(join(home, 'topology.yaml'), after);
-  const blocks = listBlocks(LAB_PAGES.plan, 'console');
-  expect(blocks).toHaveLength(1);
-  await expectOutput(blocks[0]!.body);
+  const blocks = [LAB_PAGES.plan, LAB_PAGES.readme].flatMap((page) => listBlocks(page, 'console'));
+  expect(blocks).toHaveLength(2);
+  for (const { body } of blocks) await expectOutput(body);
 });

@@ -1,4 +1,4 @@
-/** Checks promises 12 to 16 of docs/failures.md, about commands and self-drains. It judges from the clients and the hosts. */
+/** Checks promises 12 to 16 of docs/reference/promises.md, about commands and self-drains. It judges from the clients and the hosts. */
 import { EXIT } from '../../src/controller/output/exit-code.ts';
 import type { Cluster } from './cluster.ts';
 import { findName, OWNER } from './orders.ts';

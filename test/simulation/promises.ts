@@ -1,5 +1,5 @@
 /**
- * Checks the promises at the top of docs/failures.md after each tick. It reads the kernels and the network, and asks no
+ * Checks the promises of docs/reference/promises.md after each tick. It reads the kernels and the network, and asks no
  * agent for its opinion. traffic.ts and the files *-promises.ts check the others.
  */
 import { selectDirectorConfig } from '../../src/model/config/per-director.ts';

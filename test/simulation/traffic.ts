@@ -1,5 +1,5 @@
 /**
- * Checks promises 8 to 11 of docs/failures.md, which say where a director sends its clients. It runs after each tick and
+ * Checks promises 8 to 11 of docs/reference/promises.md, which say where a director sends its clients. It runs after each tick and
  * after each change of a kernel's table. It asks an agent only for its drains, its fail-open and its flap counts.
  */
 import type { Cluster } from './cluster.ts';

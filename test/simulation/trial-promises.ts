@@ -1,4 +1,4 @@
-/** Checks promise 7 of docs/failures.md. It learns of the trials from the requests that lvsctl sends. */
+/** Checks promise 7 of docs/reference/promises.md. It learns of the trials from the requests that lvsctl sends. */
 
 import { verifyState } from '../../src/controller/judge/verify/state-verification.ts';
 import { grade } from '../../src/model/finding.ts';

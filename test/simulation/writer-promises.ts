@@ -1,4 +1,4 @@
-/** Checks promise 17 of docs/failures.md, about services with one writer. It reads the kernels' tables. */
+/** Checks promise 17 of docs/reference/promises.md, about services with one writer. It reads the kernels' tables. */
 import type { Cluster } from './cluster.ts';
 
 /** Directors whose contact has just begun need a message each way. Each sends one a second. */

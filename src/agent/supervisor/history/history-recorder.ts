@@ -47,7 +47,7 @@ export class HistoryRecorder {
     try {
       this.store.save();
     } catch (error) {
-      const message = `cannot save the history of the last hour: ${(error as Error).message}`;
+      const message = `cannot save the last hour for top: ${(error as Error).message}`;
       this.#system.journal.log('warning', 'agent.history_lost', message);
     }
   }

@@ -16,7 +16,7 @@ const PLACEHOLDERS: readonly (readonly [inLab: string, inTemplate: string])[] = 
 ];
 
 const SECTION_COMMENTS: Readonly<Record<string, string>> = {
-  directors: "The hosts that hold the virtual IP addresses (VIPs). `dip` has each host's interfaces and own addresses.",
+  directors: "The hosts that have the virtual IP addresses (VIPs). `dip` has each host's interfaces and own addresses.",
   realservers: "The backend servers. `rip` is the server's own address. A higher `weight` brings more connections.",
   groups: 'Named sets of realservers.',
   scripts: 'Commands that test the application on each director. Exit code 0 means that it works.',

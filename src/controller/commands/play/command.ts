@@ -59,7 +59,7 @@ Examples:
   lvsctl play playbooks/rolling-maintenance.yaml -t topology.yaml      drain, update, reboot and undrain each host
   lvsctl play playbooks/emergency-stop.yaml -t topology.yaml -e service=shop
 
-docs/playbooks.md lists the keywords and the differences from Ansible, and links to the modules.
+docs/reference/ansible.md lists the keywords and the differences from Ansible, and links to the modules.
 
 Ctrl-C stops after the current tasks or, with \`serial\`, after the current batch. A second Ctrl-C stops immediately.
 

@@ -79,7 +79,7 @@ function createInstallError(host: string, { name, stderr }: StepResult): HostErr
   if (name === START_TEST_STEP) {
     return new HostError(host, `the new agent cannot run on this director, so it was not activated: ${cause}`, [
       suggestRemedy(cause) ??
-        'Check the requirements for directors in docs/installation.md. If this host meets them, install lvsctl again.',
+        'Check the requirements for directors in docs/reference/platforms.md. If this host meets them, install lvsctl again.',
     ]);
   }
   return new HostError(host, `unpacking the agent failed: ${cause}`, [

@@ -120,7 +120,7 @@ function listDifferences(before, after, path = []) {
   return [...keys].flatMap((key) => listDifferences(before[key], after[key], [...path, key]));
 }
 
-/** The settings that docs/keepalived.md lists as not being part of keepalived.conf, and values without an effect. */
+/** The settings that docs/reference/keepalived.md lists as not being part of keepalived.conf, and values without an effect. */
 const NOT_COMPARED = [
   /^(directors\.\d\.dips|realservers\.\d\.rips)/,
   /^(ipvs\.(sysctl|connectionTableBits)|sync\.byPackets)/,
