@@ -229,7 +229,7 @@ async function testDrainUnderLoad(load: Load, withFaults: boolean): Promise<void
 // The other variants differ only in the kernel's scheduler, so the seed of the run selects two of them.
 const { always, others } = Object.groupBy(VARIANTS, ({ injectsFaults }) => (injectsFaults ? 'always' : 'others'));
 const SELECTED = [
-  ...(await fc.sample(fc.noBias(fc.subarray(others, { minLength: 2, maxLength: 2 })), 1))[0],
+  ...(await fc.sample(fc.noBias(fc.subarray(others, { minLength: 2, maxLength: 2 })), { numRuns: 1 }))[0],
   ...always,
 ];
 

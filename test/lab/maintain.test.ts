@@ -119,7 +119,7 @@ async function expectDrainsInStatus(): Promise<void> {
 
 /** Returns random delays, derived from the seed of the test run. */
 function sampleDelays(count: number, latestMs: number) {
-  return fc.sample(fc.noBias(fc.nat(latestMs)), count);
+  return fc.sample(fc.noBias(fc.nat(latestMs)), { numRuns: count });
 }
 
 /** Kills `lvsctl maintain` at random times, then lets a final run complete. */

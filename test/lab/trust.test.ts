@@ -131,7 +131,7 @@ describe('an apply that is interrupted at a random time', { timeout: 900_000 }, 
   };
   const cases = Object.keys(interruptions);
   /** The time of each interruption, in thousandths of a full apply. Derived from the seed of the test run. */
-  const moments = await fc.sample(fc.noBias(fc.nat(1000)), cases.length);
+  const moments = await fc.sample(fc.noBias(fc.nat(1000)), { numRuns: cases.length });
   /** The duration of a full apply, measured on one that is not interrupted. */
   let applyDurationMs = 0;
 

@@ -50,7 +50,8 @@ it('gives the same state as the ordinary form', async () => {
 it.each([{ results: [] }, { endpoints: [] }, { checks: [['a', ['length']]] }, { checks: 7 }])(
   'rejects %j',
   async (damage) => {
-    const state = buildState([await fc.sample(destination, 1)], await fc.sample(check, 1));
+    const one = { numRuns: 1 };
+    const state = buildState([await fc.sample(destination, one)], await fc.sample(check, one));
     expect(parseAgentState({ ...send(compactState(state)), ...damage }).success).toBe(false);
   },
 );

@@ -30,7 +30,7 @@ describe('quote', () => {
   });
 
   it.each(['dash', 'bash'])('round-trips arbitrary text through %s', { tags: ['dash'] }, async (shell) => {
-    const texts = (await fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), 300)).map((text) =>
+    const texts = (await fc.sample(fc.string({ unit: 'binary', maxLength: 12 }), { numRuns: 300 })).map((text) =>
       text.replaceAll('\0', ''),
     );
     const script = texts.map((text) => `printf '%s\\0' ${quote(text)}`).join('\n');
