@@ -59,7 +59,8 @@ describe('a cluster of stock hosts', { timeout: STOCK_TIMEOUT_MS }, () => {
   });
 
   it('does so after firewall-cmd --reload and nmcli con up', async () => {
-    await Promise.all(MACHINES.map((machine) => sh(lab(), machine, 'firewall-cmd --reload')));
+    // Three emulated machines that reload at once can exceed the timeout of D-Bus.
+    for (const machine of MACHINES) await sh(lab(), machine, 'firewall-cmd --reload');
     await expectAllModesToServe(lab());
     for (const machine of MACHINES) await sh(lab(), machine, 'nmcli con up front; nmcli con up back');
     await expectToRecover();
