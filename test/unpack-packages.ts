@@ -3,17 +3,22 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
+import { withFileLock } from '../vm-lab/file-lock.ts';
 
 const CACHE = resolve(import.meta.dirname, '../.cache');
 const TIMEOUT_MS = 300_000;
 
-/** The folders /lib and /sbin are links into /usr on a host, but not in every package. */
+/**
+ * The folders /lib and /sbin are links into /usr on a host, but not in every package. One call downloads all packages,
+ * because each start of apt-get takes seconds.
+ */
 const UNPACK_SCRIPT = `list() { apt-get install --simulate --no-install-recommends "$@"; }
 list "$@" >plan 2>&1 || { apt-get update && list "$@" >plan; }
 mkdir -p root/usr/lib root/usr/sbin root/usr/bin root/etc
 for name in lib sbin bin; do ln -s usr/$name root/$name; done
-for name in $(awk '$1 == "Inst" { print $2 }' plan); do
-  apt-get download -qq -o APT::Sandbox::User=root "$name"
+names=$(awk '$1 == "Inst" { print $2 }' plan)
+[ -z "$names" ] || apt-get download -qq -o APT::Sandbox::User=root $names
+for name in $names; do
   dpkg-deb --fsys-tarfile "$name"_*.deb | tar -x --keep-directory-symlink -C root
 done`;
 
@@ -37,18 +42,20 @@ export function unpackFromSuite(suite: string, ...names: string[]) {
   return unpack(SUITE_SCRIPT, [suite, ...names]);
 }
 
+/** Many concurrent tests need the same folder. The lock lets one of them make it, while the others wait. */
 async function unpack(script: string, names: readonly string[]) {
   const folder = join(CACHE, `packages-${names.join('-')}`);
   if (existsSync(folder)) return folder;
   await mkdir(CACHE, { recursive: true });
-  const temporary = await mkdtemp(`${folder}-`);
-  try {
-    await execa('sh', ['-euc', script, 'sh', ...names], { cwd: temporary, timeout: TIMEOUT_MS });
-    await rename(join(temporary, 'root'), folder).catch((error) => {
-      if (!existsSync(folder)) throw error;
-    });
-  } finally {
-    await rm(temporary, { recursive: true, force: true });
-  }
+  await withFileLock(`${folder}.lock`, async () => {
+    if (existsSync(folder)) return;
+    const temporary = await mkdtemp(`${folder}-`);
+    try {
+      await execa('sh', ['-euc', script, 'sh', ...names], { cwd: temporary, timeout: TIMEOUT_MS });
+      await rename(join(temporary, 'root'), folder);
+    } finally {
+      await rm(temporary, { recursive: true, force: true });
+    }
+  });
   return folder;
 }

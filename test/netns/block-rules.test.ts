@@ -4,6 +4,8 @@ import { quote } from '../../src/controller/transport/shell/quote.ts';
 import { START_FIREWALLD, startFirewalledDirector } from './firewall/firewalled-director.ts';
 
 const PROGRAM = [process.execPath, `${import.meta.dirname}/firewall/block-program.ts`].map(quote).join(' ');
+/** The program waits for silence several times, and needs most of a minute even on an idle machine. */
+const PROGRAM_TIMEOUT_MS = 240_000;
 const BALANCED = ['port', 'end of range', 'port 0', 'mark', 'ftp control', 'ftp data'];
 const BLOCKED = ['open connection', ...BALANCED, 'six'].map((target) => `abuser: ${target}`);
 
@@ -34,7 +36,7 @@ describe.concurrent('a block', { tags: ['hosts'] }, () => {
       const director = await startFirewalledDirector();
       onTestFinished(director.stop);
       await director.sh(`ip route replace default via fd77:1::12; ${setup}`);
-      const output = await director.sh(`RELOAD=${quote(reload)} ${PROGRAM}`);
+      const output = await director.sh(`RELOAD=${quote(reload)} ${PROGRAM}`, '-ec', PROGRAM_TIMEOUT_MS);
       expect(JSON.parse(output.replace('RESULT ', ''))).toEqual({
         backend,
         before: [],

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { runInNamespace } from './kernel/namespace.ts';
 
 it('finds an address with a label, on lo and with only a local route, but not a neighbour', async () => {
-  expect(await runInNamespace('local-addresses-program.ts', 60_000)).toEqual({
+  expect(await runInNamespace('local-addresses-program.ts')).toEqual({
     '10.1.1.100': 'front',
     '10.1.1.101': 'lo',
     '10.1.1.102': 'lo',

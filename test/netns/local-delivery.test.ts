@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { runInNamespace } from './kernel/namespace.ts';
 
 it("finds the MAC addresses of reachable peers, and marks only a peer's packets", async () => {
-  expect(await runInNamespace('local-delivery-program.ts', 60_000)).toEqual({
+  expect(await runInNamespace('local-delivery-program.ts')).toEqual({
     macs: { '10.1.1.11': '02:00:00:00:00:0b', 'fd01::11': '02:00:00:00:00:0b' },
     error: null,
     isReadBack: true,

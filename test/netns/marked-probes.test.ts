@@ -5,7 +5,7 @@ import { runInNamespace } from './kernel/namespace.ts';
 describe('probes with a mark', () => {
   let result: Record<string, unknown>;
   beforeAll(async () => {
-    result = await runInNamespace('marked-probes-program.ts', 60_000);
+    result = await runInNamespace('marked-probes-program.ts');
   });
 
   it('set the mark on all TCP, UDP and ICMP echo packets', () => {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { runInNamespace } from './kernel/namespace.ts';
 
 it('translates only the configured sources, restores deleted rules and removes unused ones', async () => {
-  expect(await runInNamespace('source-nat-program.ts', 90_000)).toEqual({
+  expect(await runInNamespace('source-nat-program.ts')).toEqual({
     areRangesReadBack: true,
     sources: {
       7000: '10.1.2.11',
@@ -19,4 +19,4 @@ it('translates only the configured sources, restores deleted rules and removes u
     tablesWithoutKeys: 'table inet forwarding\ntable inet lvs_agent\n',
     tablesAtEnd: 'table inet forwarding\n',
   });
-}, 100_000);
+});

@@ -5,7 +5,7 @@ import { runInNamespace } from './kernel/namespace.ts';
 describe('TCP probes', () => {
   let result: Record<string, unknown>;
   beforeAll(async () => {
-    result = await runInNamespace('tcp-probes-program.ts', 60_000);
+    result = await runInNamespace('tcp-probes-program.ts');
   });
 
   it('pass when the connection is accepted, over IPv4 and IPv6, and concurrently', () => {

@@ -5,7 +5,7 @@ import { runInNamespace } from './kernel/namespace.ts';
 describe('UDP and ICMP probes', () => {
   let result: Record<string, unknown>;
   beforeAll(async () => {
-    result = await runInNamespace('udp-icmp-probes-program.ts', 60_000);
+    result = await runInNamespace('udp-icmp-probes-program.ts');
   });
 
   it('receive the reply over IPv4 and IPv6', () => {

@@ -3,12 +3,15 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { execa } from 'execa';
 
+/** A little less than the timeout of a test, so that the failure shows the program's output. */
+const PROGRAM_TIMEOUT_MS = 110_000;
+
 /**
  * Runs a program from this folder in a new network namespace, and also in a new user namespace unless run as root.
  * @returns the JSON that the program printed after `RESULT `
  * @throws Error with the program's output if it printed no result
  */
-export async function runInNamespace(program: string, timeoutMs = 30_000): Promise<Record<string, unknown>> {
+export async function runInNamespace(program: string): Promise<Record<string, unknown>> {
   const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
   const args = [
     ...user,
@@ -20,9 +23,9 @@ export async function runInNamespace(program: string, timeoutMs = 30_000): Promi
     process.execPath,
     `${import.meta.dirname}/${program}`,
   ];
-  const { all } = await execa('unshare', args, { all: true, reject: false, timeout: timeoutMs });
+  const { all, timedOut } = await execa('unshare', args, { all: true, reject: false, timeout: PROGRAM_TIMEOUT_MS });
   const line = /^RESULT (.*)$/m.exec(all)?.[1];
-  if (line === undefined) throw new Error(`${program} gave no RESULT:\n${all}`);
+  if (line === undefined) throw new Error(`${program} ${timedOut ? 'timed out' : 'gave no RESULT'}:\n${all}`);
   return JSON.parse(line);
 }
 
