@@ -139,13 +139,15 @@ describe('two VRRP processes', () => {
       'a new process is active',
       () => a.listProcessIds()[0] !== standbyPid && a.listProcessIds().length === 2,
     );
-    await capture.next(A, getLastAdvertMs(A) + 1000);
+    const untilMs = getLastAdvertMs(A) + 1000;
+    await waitUntil('a director advertises', () => getLastAdvertMs(A) > untilMs || capture.last(B));
     console.log(`standby: longest gap ${capture.longestGapMs(fromMs, getLastAdvertMs(A)).toFixed(1)} ms`);
     // The BACKUP waits 360 ms, and one interval of that passes anyway.
     const stallMs = stalls.max / 1e6;
     skip(stallMs > 260 && b.transitions.some(({ to }) => to === 'MASTER'), `the machine stalled for ${stallMs} ms`);
     expect(capture.adverts.filter(({ source, priority }) => source === B || priority === 0)).toEqual([]);
     expect(b.transitions.map(({ to }) => to)).not.toContain('MASTER');
+    expect((await a.connect()).instance()?.cause).toMatch(/^adopted/);
   });
 
   it('do not compete after a stall: the stalled MASTER steps down before it advertises', async () => {

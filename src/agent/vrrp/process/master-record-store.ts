@@ -1,6 +1,6 @@
 /**
  * Saves what a restarted VRRP process needs to continue as MASTER and cannot read from the kernel: when an instance
- * without VIPs last advertised, and the last AH sequence number. The file is in /run, because it is valid for one boot.
+ * last advertised, and the last AH sequence number. The file is in /run, because it is valid for one boot.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import * as z from 'zod/mini';
@@ -8,6 +8,7 @@ import { decimal, dictionary, type Infer, integer } from '../../../model/config/
 import { findMismatch } from '../../../model/config/schema-mismatch.ts';
 import type { InstanceSetup } from '../protocol/instance-setup.ts';
 import type { InstanceChanges } from '../protocol/router-scheduler.ts';
+import { addressRefreshMs } from '../protocol/timer-intervals.ts';
 import { PacedTask, type TaskTiming } from './paced-task.ts';
 
 const recordSchema = z.object({
@@ -33,12 +34,11 @@ export class MasterRecordStore {
     return this.#records.get(toRouterKey(setup)) ?? {};
   }
 
-  /** Records the role of each instance without VIPs. For the other instances, the lifetimes of the VIPs show it. */
   saveRoles({ before, after }: InstanceChanges): void {
-    const withoutVips = [...before.values(), ...after.values()].filter(({ setup }) => setup.addresses.length === 0);
-    if (withoutVips.length === 0) return;
+    const recorded = [...before.values(), ...after.values()].filter(({ setup }) => needsRecord(setup));
+    if (recorded.length === 0) return;
     const routers = new Map(after.values().map((instance) => [toRouterKey(instance.setup), instance]));
-    for (const { setup } of withoutVips) {
+    for (const { setup } of recorded) {
       const instance = routers.get(toRouterKey(setup));
       // A MASTER that stops for a restart leaves its record to the next process.
       if (instance?.state === 'INIT' && instance.holdsAddresses) continue;
@@ -56,6 +56,11 @@ export class MasterRecordStore {
   flush(): void {
     this.#saving?.flush();
   }
+}
+
+/** The kernel shows the time of the last advertisement only if a VIP is renewed with each one. */
+function needsRecord({ addresses, advertIntervalMs }: InstanceSetup): boolean {
+  return addresses.length === 0 || addressRefreshMs(advertIntervalMs) > advertIntervalMs;
 }
 
 /** This runs after advertisements in a real-time process, so it does not call fsync. */

@@ -71,7 +71,7 @@ export function becomeMaster(instance: Instance, nowMs: number, cause: string): 
 
 /**
  * Continues as MASTER after a restart of the VRRP process, so that peers and clients see no change. This function is
- * used if the previous process renewed the VIP lifetimes shortly before the restart.
+ * used if the previous process was MASTER shortly before the restart (vips-found-at-startup.ts).
  * @param announces - whether the neighbours may not know where the VIPs are
  */
 export function adoptMaster(instance: Instance, nowMs: number, announces: boolean): Step {

@@ -24,7 +24,7 @@ export interface InheritedAddresses {
   readonly silentMs: Readonly<Record<string, number>>;
 }
 
-/** @param getAdvertisedAtMs - returns when the previous process last advertised an instance without VIPs as MASTER */
+/** @param getAdvertisedAtMs - returns when the previous process last advertised as MASTER, if it has recorded that */
 export function findInheritedAddresses(
   setups: readonly InstanceSetup[],
   kernel: readonly FoundAddress[],
@@ -35,9 +35,10 @@ export function findInheritedAddresses(
   const listFound = ({ addresses }: InstanceSetup): FoundAddress[] =>
     addresses.flatMap(({ address }) => byAddress.get(address) ?? []);
   const classify = (setup: InstanceSetup): FoundAddressState => {
-    if (setup.addresses.length > 0) return classifyFoundAddresses(setup, listFound(setup), nowMs);
     const ageMs = nowMs - (getAdvertisedAtMs(setup) ?? Number.POSITIVE_INFINITY);
-    return ageMs >= 0 && ageMs < 3 * setup.advertIntervalMs ? 'fresh' : 'absent';
+    const hasJustAdvertised = ageMs >= 0 && ageMs < 3 * setup.advertIntervalMs;
+    if (setup.addresses.length > 0) return classifyFoundAddresses(setup, listFound(setup), nowMs, hasJustAdvertised);
+    return hasJustAdvertised ? 'fresh' : 'absent';
   };
   const silent = setups.flatMap((setup) => {
     const silentMs = getLameDuckRemainingMs(setup, listFound(setup));
@@ -51,8 +52,8 @@ export function findInheritedAddresses(
 
 /**
  * Classifies the VIPs of an instance that are found in the kernel:
- * - `fresh`: all VIPs of {@link listProvingVips} are present, have a lifetime that this process could have set, and were renewed less
- * than three advertisement intervals ago. No BACKUP can have taken over in that time.
+ * - `fresh`: all VIPs of {@link listProvingVips} are present, and have a lifetime that this process could have set. They
+ *   were renewed or advertised less than three advertisement intervals ago, so no BACKUP can have taken over.
  * - `stale`: some VIPs are present, but are not fresh.
  * - `absent`: no VIP is present.
  */
@@ -60,6 +61,7 @@ export function classifyFoundAddresses(
   setup: InstanceSetup,
   kernel: readonly FoundAddress[],
   nowMs: number,
+  hasJustAdvertised = false,
 ): FoundAddressState {
   const present = setup.addresses.flatMap(({ address, interface: interfaceName }) =>
     kernel.filter((foundAddress) => foundAddress.address === address && foundAddress.interface === interfaceName),
@@ -72,7 +74,7 @@ export function classifyFoundAddresses(
         foundAddress.address === address &&
         foundAddress.validSeconds !== null &&
         foundAddress.validSeconds <= maxLifetimeSeconds &&
-        nowMs - foundAddress.refreshedAtMs < 3 * setup.advertIntervalMs,
+        (hasJustAdvertised || nowMs - foundAddress.refreshedAtMs < 3 * setup.advertIntervalMs),
     ),
   );
   return fresh ? 'fresh' : 'stale';

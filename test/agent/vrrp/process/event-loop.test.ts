@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { MasterRecordStore } from '../../../../src/agent/vrrp/process/master-record-store.ts';
 import { masterDownMs, PROBE_ROUND_MS } from '../../../../src/agent/vrrp/protocol/timer-intervals.ts';
 import { encodeAdvertisement } from '../../../../src/agent/wire/vrrp.ts';
 import type { InstanceConfig } from '../../../../src/model/config/vrrp-instance.ts';
@@ -238,6 +239,23 @@ describe('adoption after a restart', () => {
     expect(again.getReport().state).toBe('MASTER');
     segment.clock.advance(30_000);
     expect([again.getReport().state, b.getReport().state, b.transitions.length]).toEqual(['MASTER', 'BACKUP', 1]);
+  });
+
+  it.each([20, 100, 150, 250, 400])('follows the last advertisement at an interval of %i ms', (advertIntervalMs) => {
+    const config = configuration([instance({ advertIntervalMs })]);
+    const restart = (atMs, downMs) => {
+      const [segment, masterRecords] = [new Segment(), new MasterRecordStore()];
+      const start = (kernel) => segment.host('a', '10.9.0.1', config, kernel, (own) => ({ ...own, masterRecords }));
+      const a = start();
+      segment.clock.advance(atMs);
+      void a.loop.stop(false);
+      segment.clock.advance(downMs);
+      return start(a.kernel).getReport().state;
+    };
+    // The VIPs are renewed every 500 ms, so the restarts are spread over that time.
+    const times = Array.from({ length: 10 }, (_, index) => 5000 + 50 * index);
+    expect(times.map((atMs) => restart(atMs, 1.9 * advertIntervalMs))).toEqual(times.map(() => 'MASTER'));
+    expect(times.map((atMs) => restart(atMs, 3 * advertIntervalMs))).toEqual(times.map(() => 'BACKUP'));
   });
 
   it('ignores the start state of scripts and stays MASTER until one fails', () => {
