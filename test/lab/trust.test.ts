@@ -104,9 +104,7 @@ describe('an apply', { timeout: 900_000 }, () => {
       '--allow-removals',
       '0',
     ]);
-    expect(gone.stderr).toMatch(
-      /would remove services that clients can use now.*\n\s+service http\n.*--allow-removals 1/s,
-    );
+    expect(gone.stderr).toMatch(/would remove what clients can use now.*\n\s+service http\n.*--allow-removals 1/s);
     expect(gone.exitCode).toBe(3);
     const both = await writeVariant('scheduler: wrr', 'scheduler: rr');
     await writeFile(both, (await readFile(both, 'utf8')).replace('vrid: 51', 'vrid: 52'));
