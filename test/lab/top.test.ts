@@ -306,8 +306,15 @@ it('leads to a program that crashed before it was opened, also with --readonly',
 it('leads to the cause of a failover that ended before it was opened', async () => {
   const [master, backup] = await findRoles();
   await waitForScreen(new RegExp(`${backup} ○ BACKUP`));
-  await sh(lab(), master, 'ip link set eth1 down');
-  await waitForScreen(new RegExp(`${backup} ● MASTER`)).finally(() => sh(lab(), master, 'ip link set eth1 up'));
+  const since = (await sh(lab(), master, 'date +%s; ip link set eth1 down')).trim();
+  try {
+    await waitForScreen(new RegExp(`${backup} ● MASTER`));
+    // `[` goes to the last event of the incident, so the link stays down until the checks have failed too.
+    const readLog = () => sh(lab(), master, `journalctl -u lvs-agent -o cat --no-pager --since=@${since}`);
+    await eventually(readLog, (log) => ['web1', 'web2'].every((name) => log.includes(`${name} is down for`)), 30_000);
+  } finally {
+    await sh(lab(), master, 'ip link set eth1 up');
+  }
   await waitForScreen(new RegExp(`${master} ○ BACKUP`));
   await restartAgents();
   await openTop(SMALL);
