@@ -36,6 +36,8 @@ const toBoth = (name, network) => [
 function deployAll(services, gateway, more = {}) {
   const toInstance = (vrid, vips, rest = {}) => ({ vrid, vips, prefer: DIRECTORS, advert_interval: '250ms', ...rest });
   const notify = { down: ['/usr/bin/touch', NOTIFIED], user: 'root' };
+  // With DR, a reset connection stays in the directors' table, and would delay the removal of its service by 10 minutes.
+  const shared = { scheduler: 'wrr', checks: CHECKS, notify, drain: { timeout: '1m' } };
   return deploy({
     directors: Object.fromEntries(
       DIRECTORS.map((name) => [name, { dip: { eth1: toBoth(name, 'front'), eth2: toBoth(name, 'back') } }]),
@@ -51,9 +53,7 @@ function deployAll(services, gateway, more = {}) {
     check_defaults: { interval: '1s', suspect: true },
     retry_refused: true,
     self_drain: true,
-    services: Object.fromEntries(
-      Object.entries(services).map(([name, own]) => [name, { scheduler: 'wrr', checks: CHECKS, notify, ...own }]),
-    ),
+    services: Object.fromEntries(Object.entries(services).map(([name, own]) => [name, { ...shared, ...own }])),
     ...more,
   });
 }
@@ -75,14 +75,19 @@ const listEvents = async (sinceMs) =>
 const onHost = (host, ...command) => tryRun(lab(), host, command);
 
 async function expectCrashToFailNothing(services) {
-  await withoutFailedRequests(lab(), services.map(toUrl), async () => {
+  const restart = async () => {
     // A worker that is killed in the middle of a request fails it, which no balancer can prevent.
     await sh(lab(), 'web2', 'nginx -s quit');
     await eventually(readState, ({ checks }) => checks.some(({ verdict }) => verdict === 'down'));
     await sh(lab(), 'web2', 'systemctl start nginx');
     await waitUntilWhole();
-  });
+  };
+  // Linux resets a connection that is in the accept queue when the port closes. A visible refusal counts as `refused`.
+  await withoutFailedRequests(lab(), services.map(toUrl), restart, { reset: 1 });
 }
+
+const readUnitTime = async (host, unit, event) =>
+  Number(await sh(lab(), host, `systemctl show --value -p ${event}TimestampMonotonic ${unit}`));
 
 describe('a cluster with the settings of init', () => {
   beforeAll(() => deployAll(SERVICES, '10.77.2.1'), LONG.timeout);
@@ -132,6 +137,11 @@ describe('a cluster with the settings of init', () => {
     const events = await listEvents(startedMs);
     expect(events).toContain('check.self_drain_deferred');
     expect(events).not.toMatch(/check\.(quorum_lost|realserver_down|fail_open_started)/);
+    for (const host of HOSTS) {
+      const readyAt = await readUnitTime(host, 'lvs-realserver', 'ActiveEnter');
+      expect(readyAt).toBeGreaterThan(0);
+      expect(await readUnitTime(host, 'nginx', 'InactiveExit'), host).toBeGreaterThan(readyAt);
+    }
   });
 
   it('fails no request in any mode when an application stops, also after the reboots', LONG, async () => {

@@ -3,8 +3,16 @@ import { expect } from 'vitest';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 
-/** Runs `work` while each URL gets 20 new connections a second, and requires that no request fails. */
-export async function withoutFailedRequests<Result>(lab: Lab, urls: readonly string[], work: () => Promise<Result>) {
+/**
+ * Runs `work` while each URL gets 20 new connections a second, and requires that no request fails.
+ * @param unavoidable - the failures, by cause, that each URL may have instead
+ */
+export async function withoutFailedRequests<Result>(
+  lab: Lab,
+  urls: readonly string[],
+  work: () => Promise<Result>,
+  unavoidable: Readonly<Record<string, number>> = {},
+) {
   const loads = urls.map((url) => startRequests(lab, url, { timeoutMs: 5_000, intervalMs: 50, freshSource: true }));
   try {
     for (const load of loads) await load.until(({ succeeded }) => succeeded > 20, 30_000);
@@ -16,7 +24,7 @@ export async function withoutFailedRequests<Result>(lab: Lab, urls: readonly str
     for (const [index, load] of loads.entries()) {
       const { causes, failed, sent } = await load.stop();
       console.log(`${urls[index]}: ${failed} of ${sent} requests failed`);
-      expect.soft(causes).toEqual({});
+      expect.soft(causes).toBeOneOf([{}, unavoidable]);
     }
   }
 }

@@ -34,10 +34,13 @@ it('lvs-vrrp keeps running after a reload', async () => {
   });
 });
 
-it('a NAT realserver serves again after its interface has lost its address', async () => {
+it.for([
+  { event: 'has lost its address', meanwhile: ':' },
+  { event: 'has got its address long after the boot script', meanwhile: 'systemctl restart lvs-realserver' },
+])('a NAT realserver serves again after its interface $event', { timeout: 120_000 }, async ({ meanwhile }) => {
   await sh(lab(), 'web2', 'systemctl stop nginx');
   const address = '10.77.2.21/24';
-  await sh(lab(), 'web1', `ip addr del ${address} dev eth2; ip addr add ${address} brd + dev eth2`);
+  await sh(lab(), 'web1', `ip addr del ${address} dev eth2; ${meanwhile}; ip addr add ${address} brd + dev eth2`);
   const listRoutes = () => sh(lab(), 'web1', 'ip route show table 19542');
   await eventually(listRoutes, (routes) => routes.includes('via 10.77.2.1'), 20_000);
   const request = () => sendRequests(lab(), 'http://10.77.1.101:8080/', 6);

@@ -4,6 +4,7 @@
  */
 import { type OwnerSetup, renderOwnerComment } from './owner-setup.ts';
 import { renderRealserverScript } from './realserver-boot-script.ts';
+import { BOOT_ORDER } from './realserver-unit.ts';
 import { needsRouteWatcher } from './route-watcher.ts';
 
 const USAGE = [
@@ -43,14 +44,17 @@ ${renderUnit(setup, script)}END_OF_UNIT
 ${ACTIONS}`;
 }
 
-/** The unit has no ExecStop, so that it can be replaced or removed while the host serves clients. */
+/**
+ * The unit has no ExecStop, so that it can be replaced or removed while the host serves clients. `watch` repeats a
+ * `start` that has failed.
+ */
 function renderUnit({ cluster, placed }: OwnerSetup, script: string): string {
   const service = needsRouteWatcher(placed)
-    ? `ExecStartPre=/bin/sh ${script} start\nExecStart=/bin/sh ${script} watch\nRestart=always\nRestartSec=5`
+    ? `ExecStartPre=-/bin/sh ${script} start\nExecStart=/bin/sh ${script} watch\nRestart=always\nRestartSec=5`
     : `Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh ${script} start`;
   return `[Unit]
 Description=LVS realserver of cluster ${cluster}: VIPs, tunnels and return routes
-After=network.target systemd-modules-load.service systemd-sysctl.service
+${BOOT_ORDER}
 
 [Service]
 ${service}

@@ -18,6 +18,7 @@ import {
 import { SHUTDOWN_MARK } from './drain-units.ts';
 import { MANAGED_PATHS, RECORD_MARK } from './managed-file.ts';
 import { listNetworkRecords } from './network-records.ts';
+import { ROUTE_PENDING_CODE } from './realserver-unit.ts';
 import { renderMarkFunction, renderTranslatesFunction, renderUnmarkFunction } from './reply-marks.ts';
 import { toPortSelector } from './return-route.ts';
 import { isWatchedSysctl, needsRouteWatcher, WATCH_FUNCTION } from './route-watcher.ts';
@@ -154,7 +155,7 @@ function renderTunnelLines({ tunnel, tunnel6, guePorts, gre }: Tunnels): string[
   ];
 }
 
-/** The script retries the route for a minute, because the RIP's interface may come up later. */
+/** The RIP's interface may come up later. The script waits only 10 s for it, because SSH and the applications wait too. */
 function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): string[] {
   const family = getFamilyOption(rip);
   const allPorts = `rule ${family} ${RETURN_TABLE} ${rip} lookup ${RETURN_TABLE} || return 1`;
@@ -167,7 +168,7 @@ function renderRouteLines({ rip, via, direct, ports, hostWide }: ReturnRoute): s
     'tries=0',
     `until ip ${family} route replace default via ${via} table ${RETURN_TABLE} 2>/dev/null; do`,
     '  tries=$((tries + 1))',
-    '  [ -n "$booting" ] && [ "$tries" -lt 60 ] || return 1',
+    `  [ -n "$booting" ] && [ "$tries" -le 10 ] || return ${ROUTE_PENDING_CODE}`,
     '  sleep 1',
     'done',
     ...(hostWide ? renderHostRouteStart(via, MANAGED_PATHS.hostRoute) : []),
