@@ -75,15 +75,13 @@ const listEvents = async (sinceMs) =>
 const onHost = (host, ...command) => tryRun(lab(), host, command);
 
 async function expectCrashToFailNothing(services) {
-  const restart = async () => {
+  await withoutFailedRequests(lab(), services.map(toUrl), async () => {
     // A worker that is killed in the middle of a request fails it, which no balancer can prevent.
     await sh(lab(), 'web2', 'nginx -s quit');
     await eventually(readState, ({ checks }) => checks.some(({ verdict }) => verdict === 'down'));
     await sh(lab(), 'web2', 'systemctl start nginx');
     await waitUntilWhole();
-  };
-  // Linux resets a connection that is in the accept queue when the port closes. A visible refusal counts as `refused`.
-  await withoutFailedRequests(lab(), services.map(toUrl), restart, { reset: 1 });
+  });
 }
 
 const readUnitTime = async (host, unit, event) =>
