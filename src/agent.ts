@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runCtl } from './agent/api/ctl-command.ts';
 import { openAnnouncementNetwork } from './agent/kernel/announcement-network.ts';
+import { createArpSurvey } from './agent/kernel/arp-survey.ts';
 import { openClientTraffic } from './agent/kernel/client-traffic.ts';
 import { listSystemConnections, listSystemTablePages } from './agent/kernel/connection-table.ts';
 import { openConntrack } from './agent/kernel/conntrack.ts';
@@ -77,6 +78,7 @@ async function serve(): Promise<void> {
       peerSockets: openProbeSockets(rawio),
       streams: createTcpConnector(rawio),
       resolveMacs: createMacResolver(rawio),
+      surveyArp: createArpSurvey(rawio),
       sysctls: systemSysctls,
       closed: systemClosedConnections,
       listConnections: listSystemConnections,

@@ -50,6 +50,7 @@ export abstract class FakeKernelAgent {
       syncNetwork: SILENT_SYNC_NETWORK,
       clientTraffic: { sample: () => null, retain() {}, hasConnections: () => false },
       hasNeighbours: () => true,
+      surveyArp: async () => [],
       readLoadCounters: () => this.loadCounters,
       announcementNetwork: this.announcementNetwork,
     };

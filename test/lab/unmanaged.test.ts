@@ -93,14 +93,9 @@ describe('an unmanaged realserver', { timeout: 240_000 }, () => {
   });
 
   it('is named by doctor if it answers ARP for the VIP', async () => {
-    const backup = (await findVipOwners(lab(), VIP)).includes('lb1') ? 'lb2' : 'lb1';
     await sh(lab(), 'web2', `ip address add ${VIP}/32 dev lo`);
-    // Both the MASTER and web2 answer, so the test decides which answer the BACKUP has received last.
-    // The entry is permanent, because the MASTER's next gratuitous ARP would replace it.
-    await sh(lab(), backup, `ip neigh replace ${VIP} lladdr ${getMacAddress('web2', 'front')} dev eth1 nud permanent`);
     expect(await expectExit(2, 'doctor', EXAMPLE)).toContain(`web2 answers ARP for ${VIP}`);
     await sh(lab(), 'web2', `ip address del ${VIP}/32 dev lo`);
-    await sh(lab(), backup, `ip neigh del ${VIP} dev eth1`);
     await sh(lab(), 'client', 'ip neigh flush all');
   });
 

@@ -333,6 +333,7 @@ export class Director {
       },
       readLoadCounters: () => ({ cores: [], drops: [], connectionBuckets: null, conntrack: null }),
       hasNeighbours: (segment) => cluster.network.connects(this.name, 'router', segment),
+      surveyArp: async () => [],
       resolveMacs: async (addresses) => {
         const answering = cluster.directors.filter(
           (own) => own.kernel && cluster.network.connects(this.name, own.name, 'eth2'),

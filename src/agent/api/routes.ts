@@ -10,6 +10,7 @@ import {
   timeSchema,
 } from '../../model/config/field-schemas.ts';
 import { INPUT_LIMITS } from '../../model/input-limits.ts';
+import { arpRequestSchema } from '../../model/status/arp-answers.ts';
 import { compactState } from '../../model/status/compact-state.ts';
 import { EXPOSITION_TYPE } from '../../model/status/prometheus-format.ts';
 import type { Override } from '../../model/table/weight-override.ts';
@@ -69,6 +70,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   '/v1/hold': { POST: hold },
   '/v1/release': { POST: release },
   '/v1/probe': { POST: probePaths },
+  '/v1/arp': { POST: listArpAnswers },
   '/v1/record': { POST: record },
   '/v1/resync': { POST: requestResync },
   '/v1/tracked': { POST: sampleTracked },
@@ -255,6 +257,10 @@ async function probePaths(
 ): Promise<ApiResponse> {
   const selection = validate(probeSchema, body ?? {}, 'probe');
   return { json: { probes: stored === null ? [] : await pathProber.run(stored, selection) } };
+}
+
+async function listArpAnswers({ surveyArp }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {
+  return { json: { answers: await surveyArp(validate(arpRequestSchema, body, 'arp').vips) } };
 }
 
 async function record({ vrrp }: ApiContext, { body }: ApiRequest): Promise<ApiResponse> {

@@ -9,6 +9,7 @@ import type { Probe } from '../checks/probes/probe-factory.ts';
 import type { TrackedProcessesOptions } from '../failover/tracked-processes.ts';
 import type { VrrpClientOptions } from '../failover/vrrp-client.ts';
 import type { AnnouncementNetwork } from '../kernel/announcement-network.ts';
+import type { SurveyArp } from '../kernel/arp-survey.ts';
 import type { ClientTraffic } from '../kernel/client-traffic.ts';
 import type { ListConnections } from '../kernel/connection-table.ts';
 import type { Conntrack } from '../kernel/conntrack.ts';
@@ -34,6 +35,7 @@ export interface SupervisorKernel {
   readonly ipvs: Ipvs;
   readonly firewall: Firewall;
   readonly resolveMacs: ResolveMacs;
+  readonly surveyArp: SurveyArp;
   readonly sysctls: Sysctls;
   readonly closed: ClosedConnections;
   readonly listConnections: ListConnections;

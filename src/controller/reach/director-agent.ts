@@ -3,6 +3,7 @@
 import type { Address } from '../../model/address.ts';
 import type { ConnectionEntry } from '../../model/ipvs-connection.ts';
 import type { AgentState } from '../../model/status/agent-state.ts';
+import { type ArpAnswer, type ArpQuestion, arpReplySchema, MAX_ARP_QUESTIONS } from '../../model/status/arp-answers.ts';
 import { type TrackedSample, trackedSampleSchema } from '../../model/status/tracked-sample.ts';
 import { agentFact } from '../host/facts/agent-status.ts';
 import {
@@ -30,6 +31,8 @@ export interface DirectorAgent {
   established(query: EstablishedQuery): Promise<EstablishedConnections>;
   /** Samples the connections that the director routes, or looks for those with these keys. */
   tracked(keys?: readonly string[]): Promise<TrackedSample>;
+  /** Lists every other host that answers ARP for these addresses. */
+  arpAnswers(questions: readonly ArpQuestion[]): Promise<ArpAnswer[]>;
   listeners(): Promise<readonly ListeningSocket[]>;
   /** Lists the IPVS connection entries that lead to these realserver addresses. */
   entries(realservers: readonly Address[]): Promise<Listing<ConnectionEntry>>;
@@ -75,6 +78,15 @@ export function createDirectorAgent(name: string, connection: Connection, signal
       const sample = trackedSampleSchema.safeParse(parseAgentReply(response));
       if (!sample.success) throw new HostError(name, 'the agent did not list its conntrack table');
       return sample.data;
+    },
+    async arpAnswers(questions) {
+      const parts = Map.groupBy(questions, (_, index) => Math.floor(index / MAX_ARP_QUESTIONS));
+      const bodies = [...parts.values()].map((vips) => ({ vips }));
+      return (await post('/v1/arp', bodies)).flatMap((response) => {
+        const reply = arpReplySchema.safeParse(parseAgentReply(response));
+        if (!reply.success) throw new HostError(name, 'the agent did not list the ARP answers');
+        return reply.data.answers;
+      });
     },
     async established(query) {
       const text = establishedFact.script(query);

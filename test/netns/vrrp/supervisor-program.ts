@@ -5,6 +5,7 @@
 
 import { parseArgs } from 'node:util';
 import { openAnnouncementNetwork } from '../../../src/agent/kernel/announcement-network.ts';
+import { createArpSurvey } from '../../../src/agent/kernel/arp-survey.ts';
 import { openClientTraffic } from '../../../src/agent/kernel/client-traffic.ts';
 import { createLoadReader } from '../../../src/agent/kernel/load-counters.ts';
 import { createMacResolver, createNeighbourCheck } from '../../../src/agent/kernel/neighbours.ts';
@@ -49,6 +50,7 @@ await runAgent(
     readLoadCounters: createLoadReader(rawio),
     hasNeighbours: createNeighbourCheck(rawio),
     announcementNetwork: openAnnouncementNetwork(rawio),
+    surveyArp: createArpSurvey(rawio),
     resolveMacs: createMacResolver(rawio),
     datagrams: systemDatagrams,
     peerSockets: openProbeSockets(rawio),

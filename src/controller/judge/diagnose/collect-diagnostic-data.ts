@@ -6,13 +6,15 @@
 import { randomInt } from 'node:crypto';
 import { resolve4, resolve6 } from 'node:dns/promises';
 import { connect as dial } from 'node:net';
-import { type Address, formatEndpoint } from '../../../model/address.ts';
+import { type Address, formatEndpoint, getFamily, isInNetwork } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
 import { hasSeveralPorts } from '../../../model/config/listeners.ts';
 import type { Finding } from '../../../model/finding.ts';
+import type { ArpQuestion } from '../../../model/status/arp-answers.ts';
 import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
+import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { AgentClient } from '../../reach/agent-client/client.ts';
 import { createDirectorAgent } from '../../reach/director-agent.ts';
@@ -25,7 +27,7 @@ import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
 import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
-import { fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
+import { fetchArpAnswers, fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
 import { diagnoseUntracked } from './untracked-connections.ts';
 
 /** @param service - the only service whose paths are verified, or null for all services */
@@ -116,16 +118,34 @@ async function collectHostEvidence(
     ...config.directors.flatMap(({ dips }) => dips.map(({ address }) => address)),
   ];
   const vips = (neighbours ?? []).filter((vip) => !own.includes(vip));
-  const [vitals, events] = await Promise.all([
+  const questions = facts.agent?.state ? listArpQuestions(config, wanted, facts) : [];
+  const [vitals, events, arp] = await Promise.all([
     readDiagnostics(wanted, connection, vips),
     facts.agent?.state ? fetchRecentEvents(new AgentClient(wanted.host, connection)) : { value: [], unverified: [] },
+    fetchArpAnswers(createDirectorAgent(wanted.host, connection), questions),
   ]);
   const differences = plan.unmanaged ? [] : listOperationDiffs(wanted, facts, buildHostContext(facts, shared));
-  const read = { facts, vitals: vitals.value, differences, events: events.value };
+  const read = { facts, vitals: vitals.value, differences, events: events.value, arpAnswers: arp.value };
   return {
     value: { ...base, read },
-    unverified: [...vitals.unverified, ...events.unverified],
+    unverified: [...vitals.unverified, ...events.unverified, ...arp.unverified],
   };
+}
+
+/** IPv6 VIPs are left out, because a wrong answer to their probe would go to all hosts, and redirect the clients. */
+function listArpQuestions(
+  { externalVips = [] }: Config,
+  { director }: DesiredHost,
+  { network }: HostFacts,
+): ArpQuestion[] {
+  if (director === null) return [];
+  const external = externalVips.flatMap((address) => {
+    const local = network.addresses.find(
+      (own) => own.device !== 'lo' && isInNetwork(address, own.address, own.prefixLength),
+    );
+    return local === undefined ? [] : { address, interface: local.device };
+  });
+  return [...director.vips, ...external].filter(({ address }) => getFamily(address) === 4);
 }
 
 function listUnmanagedRips({ realservers }: Config, { onLink }: DesiredHost): Address[] {

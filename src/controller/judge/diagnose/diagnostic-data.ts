@@ -4,6 +4,7 @@
  */
 import type { Config } from '../../../model/config/config.ts';
 import type { Finding } from '../../../model/finding.ts';
+import type { ArpAnswer } from '../../../model/status/arp-answers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import type { HostDiagnostics } from '../../host/facts/diagnostics.ts';
@@ -22,6 +23,8 @@ export interface HostEvidence {
     readonly differences: readonly OperationDiff[];
     /** The agent's events of the last few minutes. */
     readonly events: readonly AgentEvent[];
+    /** The hosts that have answered the agent's ARP probes for the VIPs. */
+    readonly arpAnswers: readonly ArpAnswer[];
   } | null;
 }
 

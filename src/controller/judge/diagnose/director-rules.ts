@@ -81,8 +81,12 @@ export function diagnoseArp(evidence: ClusterEvidence): Finding[] {
     ),
   );
   const dips = new Set<string>(evidence.config.directors.flatMap(({ dips }) => dips.map(({ address }) => address)));
-  return directors.flatMap(({ host, read: { vitals } }) => {
-    const answers = Object.entries(vitals.neighbours);
+  return directors.flatMap(({ host, read: { vitals, arpAnswers } }) => {
+    // Only the neighbour table shows IPv6 and proxy ARP, which ignores probes.
+    const answers = [
+      ...Object.entries(vitals.neighbours),
+      ...arpAnswers.map(({ address, mac }) => [address, mac] as const),
+    ];
     // A MAC address that also answers for a director's own address leads to that director, as a cloud's network does.
     const harmless = new Set(answers.flatMap(([address, mac]) => (dips.has(address) && !macs.has(mac) ? mac : [])));
     return answers.flatMap(([vip, mac]): Finding[] => {

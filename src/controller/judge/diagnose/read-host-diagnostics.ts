@@ -3,11 +3,13 @@
 import { posix } from 'node:path';
 import type { Address } from '../../../model/address.ts';
 import { createFinding, type Finding } from '../../../model/finding.ts';
+import type { ArpAnswer, ArpQuestion } from '../../../model/status/arp-answers.ts';
 import type { AgentEvent } from '../../../model/status/event.ts';
 import { AGENT_PATHS } from '../../host/desired/agent-units.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../host/facts/diagnostics.ts';
 import type { AgentClient } from '../../reach/agent-client/client.ts';
+import type { DirectorAgent } from '../../reach/director-agent.ts';
 import { getSystem } from '../../system.ts';
 import type { Connection } from '../../transport/ssh/connection.ts';
 import { describeError } from '../verify/path-finding.ts';
@@ -70,5 +72,21 @@ export async function fetchRecentEvents(
     const message = `cannot check whether another program changed the IPVS table on ${director}: ${describeError(error).replace(`${director}: `, '')}`;
     const hint = `on ${director}: journalctl -u lvs-agent -n 50`;
     return { value: [], unverified: [createFinding('host.events_not_read', { director }, message, [hint])] };
+  }
+}
+
+export async function fetchArpAnswers(
+  agent: Pick<DirectorAgent, 'name' | 'arpAnswers'>,
+  questions: readonly ArpQuestion[],
+): Promise<HostReading<ArpAnswer[]>> {
+  const director = agent.name;
+  try {
+    return { value: questions.length === 0 ? [] : await agent.arpAnswers(questions), unverified: [] };
+  } catch (error) {
+    const cause = describeError(error).replace(`${director}: `, '');
+    const isOld = cause.endsWith('(status 404)');
+    const message = `cannot list the hosts that answer ARP for the VIPs on ${director}: ${isOld ? 'its agent is too old' : cause}`;
+    const fix = isOld ? 'lvsctl apply   # upgrades the agent' : `on ${director}: ip link show`;
+    return { value: [], unverified: [createFinding('host.diagnostics_not_read', { director }, message, [fix])] };
   }
 }

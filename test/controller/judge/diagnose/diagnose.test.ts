@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { buildDesiredHosts } from '../../../../src/controller/host/desired/compute-desired-state.ts';
 import { diagnosticsFact, type HostDiagnostics } from '../../../../src/controller/host/facts/diagnostics.ts';
 import type { HostFacts } from '../../../../src/controller/host/facts/host-facts.ts';
@@ -48,6 +48,7 @@ interface Changes {
   readonly vitals?: (vitals: HostDiagnostics) => HostDiagnostics;
   readonly state?: Partial<AgentState>;
   readonly events?: NonNullable<HostEvidence['read']>['events'];
+  readonly arpAnswers?: readonly { address: string; mac: string }[];
 }
 
 /** Returns the evidence for a healthy dr.yaml cluster, with the given changes by host. */
@@ -63,6 +64,7 @@ function buildEvidence(
       vitals = (item: HostDiagnostics) => item,
       state,
       events = [],
+      arpAnswers = [],
     } = changes[host] ?? {};
     const isMaster = host === 'lb1';
     const own = wanted.director?.interfaces[0]?.address ?? wanted.serves[0]?.rip ?? '';
@@ -111,6 +113,7 @@ function buildEvidence(
       read: {
         facts,
         events,
+        arpAnswers,
         vitals: vitals(diagnosticsFact.parse(VITALS.replace('NN', `0${index}`))),
         differences: wanted.director === null ? listOperationDiffs(wanted, facts, CONTEXT) : [],
       },
@@ -439,4 +442,20 @@ it.each([
 ])('judges an unknown MAC address that %s', (_, macOfDirector, expected) => {
   const neighbours = { '10.77.1.100': '12:34:56:78:9a:bc', '10.77.1.11': macOfDirector };
   expect(found({ lb2: { vitals: (vitals) => ({ ...vitals, neighbours }) } })).toEqual(expected);
+});
+
+describe('the answers to ARP probes', () => {
+  const answering = (...hosts) => ({
+    arpAnswers: hosts.map((index) => ({ address: '10.77.1.100', mac: `02:00:00:00:00:0${index}` })),
+  });
+
+  it('are right if only the MASTER answers', () => {
+    expect(found({ lb2: answering(0) })).toEqual([]);
+  });
+
+  it('name a realserver that answers beside the MASTER, once for all directors', () => {
+    expect(found({ lb1: answering(2), lb2: answering(0, 2) })).toEqual([
+      expect.stringMatching(/^arp: web1 answers ARP for 10\.77\.1\.100, which belongs to lb1 →/),
+    ]);
+  });
 });

@@ -1,6 +1,11 @@
 import { execaSync } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { fetchRecentEvents, readDiagnostics } from '../../../../src/controller/judge/diagnose/read-host-diagnostics.ts';
+import {
+  fetchArpAnswers,
+  fetchRecentEvents,
+  readDiagnostics,
+} from '../../../../src/controller/judge/diagnose/read-host-diagnostics.ts';
+import { createDirectorAgent } from '../../../../src/controller/reach/director-agent.ts';
 
 const WEB1 = { host: 'web1', director: null };
 const answering = (changes) => {
@@ -75,4 +80,16 @@ describe('the recent events of an agent', () => {
       },
     ]);
   });
+});
+
+it.each([
+  [404, '{"error":"unknown API path"}', 'its agent is too old'],
+  [500, '{"error":"eth1 is down"}', 'the agent request failed: eth1 is down (status 500)'],
+  [200, '{}', 'the agent did not list the ARP answers'],
+])('does not take the response %i %s for a lack of ARP answers', async (status, body, cause) => {
+  const agent = createDirectorAgent('lb1', answering({ stdout: `HTTP/1.1 ${status} Status\r\n\r\n${body}` }));
+  const { unverified } = await fetchArpAnswers(agent, [{ interface: 'eth1', address: '10.77.1.100' }]);
+  expect(unverified.map(({ message }) => message)).toEqual([
+    `cannot list the hosts that answer ARP for the VIPs on lb1: ${cause}`,
+  ]);
 });
