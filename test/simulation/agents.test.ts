@@ -96,6 +96,20 @@ it('keeps a BACKUP that hears only peer sync from taking over, and raises an ala
   expect([directors[1].holds(VIP), cluster.isServed(VIP)]).toEqual([true, true]);
 });
 
+it('does not blame the firewall for the silence of an interface that has lost its address', async () => {
+  const { cluster, directors, roles } = await start({ directors: 2 });
+  const [, lb2] = directors;
+  const own = { interface: 'eth1', address: lb2.address, prefixLength: 24, scope: 'global', validSeconds: null };
+  const listCodes = () => readState(lb2).findings.map(({ code }) => code);
+  cluster.network.cuts.add(({ protocol }) => protocol === 'vrrp');
+  lb2.kernel.addresses.remove(own);
+  await cluster.run(20);
+  expect([roles(), listCodes()]).toEqual(['MASTER FAULT', expect.not.arrayContaining(['agent.adverts_lost'])]);
+  lb2.kernel.addresses.add(own);
+  await cluster.run(20);
+  expect([roles(), listCodes()]).toEqual(['MASTER BACKUP', ['agent.adverts_lost']]);
+});
+
 it('takes its clients back from a second MASTER whose advertisements were all lost', async () => {
   const { cluster, directors, roles } = await start({ directors: 2, hasClients: false });
   const isBetweenDirectors = ({ from, to }) => from.startsWith('lb') && to.startsWith('lb');

@@ -69,10 +69,14 @@ export class RoleKeeper {
   }
 
   get alarms(): Finding[] {
-    const { nowMs } = this.#options.view;
-    // Different configurations have their own alarm.
+    const { nowMs, vrrp } = this.#options.view;
+    // A fault is reported itself, and can stop the advertisements. An address conflict instead follows from their loss.
+    const faulty = new Set(
+      vrrp.instances.flatMap(({ name, state, owners = [] }) => (state === 'FAULT' && owners.length === 0 ? name : [])),
+    );
+    // Different configurations have their own alarm too.
     const unheard = [...(this.#rivals?.rivals ?? [])].filter(
-      ([, { hold, isUnheard, hasSameConfig }]) => hold && isUnheard && hasSameConfig,
+      ([name, { hold, isUnheard, hasSameConfig }]) => hold && isUnheard && hasSameConfig && !faulty.has(name),
     );
     return [
       ...this.#refusalRules.alarms.map((text) => hostFinding('agent.rules_failed', text)),
