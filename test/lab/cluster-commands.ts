@@ -38,7 +38,7 @@ export async function lvsctl(
   args: readonly string[],
   env: Record<string, string> = {},
 ): Promise<CommandResult> {
-  // doctor connects to the VIPs and looks up their names. That traffic must stay inside the lab.
+  // doctor connects to the VIPs only from inside the lab.
   const prefix = args[0] === 'doctor' ? buildClientPrefix(lab.namespace) : [];
   const [program, ...fullArgs] = [...prefix, LVSCTL, ...withAllowRemovals(args), '-i', lab.paths.inventory];
   const { exitCode, stdout, stderr } = await execa(program, fullArgs, {

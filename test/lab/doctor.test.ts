@@ -2,11 +2,15 @@
  * Tests diagnostics on a real cluster: doctor finds each injected fault, and events, status and metrics match their
  * schemas.
  */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { execa } from 'execa';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { buildDocumentSchema } from '../../src/model/status/json-schema.ts';
 import type { Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import { findSchemaErrors } from '../model/config/json-schema-validator.ts';
 import { parseExposition } from '../model/status/prometheus-parser.ts';
+import { LVSCTL } from '../scenarios/lvsctl-process.ts';
 import { eventually } from '../wait.ts';
 import { apply, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -89,6 +93,17 @@ it('ipvsadm -R accepts the output of export, and ipvsadm -S prints the same rule
     const table = await sh(lab(), 'web3', `ipvsadm -C; ipvsadm -R <<'END'\n${stdout}\nEND\nipvsadm -Sn; ipvsadm -C`);
     expect(table.trim().split('\n').sort()).toEqual(stdout.trim().split('\n').sort());
   }
+});
+
+it('doctor connects to the VIP only from inside the lab', async () => {
+  const { stdout } = await execa(LVSCTL, ['doctor', DR, '-i', lab().paths.inventory], { reject: false });
+  expect(stdout).toContain('? not verified: this machine did not connect to the VIPs, because it is outside the lab');
+  expect(stdout).not.toContain('cannot connect');
+  const bundle = join(lab().paths.folder, 'bundle.json');
+  expect((await lvsctl(lab(), ['doctor', DR, '--bundle', bundle])).stdout).not.toContain('did not connect');
+  expect(JSON.parse(await readFile(bundle, 'utf8')).answers).toMatchObject([
+    { listener: '10.77.1.100:80', error: null },
+  ]);
 });
 
 it('doctor says what it could not check on a host where df hangs', async () => {

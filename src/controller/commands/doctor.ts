@@ -4,6 +4,7 @@
  */
 
 import { writeFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
 import { Command } from 'commander';
 import { MASKED } from '../../model/config/describe/settings-to-yaml.ts';
 import { type Finding, toReleased } from '../../model/finding.ts';
@@ -25,6 +26,7 @@ import { toDirectorView } from '../reach/read-director.ts';
 import { closeHostConnections } from '../reach/read-hosts.ts';
 import { maskTopology } from '../reach/records/topology-text.ts';
 import { describeFileError } from '../read-text-file.ts';
+import { locateController } from './context/controller-location.ts';
 
 interface DoctorOptions extends ClusterOptions {
   readonly service?: string;
@@ -69,7 +71,10 @@ async function run(options: DoctorOptions): Promise<number> {
     ]);
   const snapshot = await readCluster(cluster);
   try {
-    const evidence = await collectEvidence(config, snapshot, options.service ?? null);
+    const routes = snapshot.hostSnapshots.flatMap((host) => ('facts' in host ? [host.connection.host] : []));
+    const interfaces = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
+    const location = locateController(config, routes, interfaces);
+    const evidence = await collectEvidence(config, snapshot, options.service ?? null, location);
     const findings = diagnose(evidence, options.service ?? null);
     if (options.bundle !== undefined) {
       const text = maskTopology(cluster.topologyText, config).replaceAll(MASKED, '***');

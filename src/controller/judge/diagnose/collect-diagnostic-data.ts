@@ -1,33 +1,28 @@
 /**
  * Collects the data that `lvsctl doctor` needs for a diagnosis. The hosts are queried over the open SSH connections.
- * The controller itself resolves the DNS names and connects to the VIP and port of each service.
+ * The controller's own tests are in test-from-controller.ts.
  */
 
-import { randomInt } from 'node:crypto';
-import { resolve4, resolve6 } from 'node:dns/promises';
-import { connect as dial } from 'node:net';
-import { type Address, formatEndpoint, getFamily, isInNetwork } from '../../../model/address.ts';
+import { type Address, getFamily, isInNetwork } from '../../../model/address.ts';
 import type { Config } from '../../../model/config/config.ts';
-import { hasSeveralPorts } from '../../../model/config/listeners.ts';
 import type { Finding } from '../../../model/finding.ts';
 import type { ArpQuestion } from '../../../model/status/arp-answers.ts';
 import { type DirectorView, isRead } from '../../../model/status/director-view.ts';
 import type { DesiredHost } from '../../host/desired/desired-host.ts';
-import { TEST_CONNECTION_PORTS } from '../../host/facts/handshake-sample.ts';
 import type { HostFacts } from '../../host/facts/host-facts.ts';
 import { listOperationDiffs } from '../../host/operations/host-changes.ts';
 import { AgentClient } from '../../reach/agent-client/client.ts';
 import { createDirectorAgent } from '../../reach/director-agent.ts';
 import { readDirector, toDirectorView } from '../../reach/read-director.ts';
 import type { HostSnapshot } from '../../reach/read-hosts.ts';
-import { getSystem } from '../../system.ts';
 import type { ClusterSnapshot } from '../plan/cluster-snapshot.ts';
 import { buildHostContext, type HostPlan, planHosts } from '../plan/plan.ts';
 import { toFinding } from '../verify/path-finding.ts';
 import { verifyPaths } from '../verify/path-verification.ts';
 import { verifyState } from '../verify/state-verification.ts';
-import type { ClusterEvidence, HostEvidence, ListenerProbe } from './diagnostic-data.ts';
+import type { ClusterEvidence, ControllerLocation, HostEvidence } from './diagnostic-data.ts';
 import { fetchArpAnswers, fetchRecentEvents, type HostReading, readDiagnostics } from './read-host-diagnostics.ts';
+import { testFromController } from './test-from-controller.ts';
 import { diagnoseUntracked } from './untracked-connections.ts';
 
 /** @param service - the only service whose paths are verified, or null for all services */
@@ -35,23 +30,24 @@ export async function collectEvidence(
   config: Config,
   view: ClusterSnapshot,
   service: string | null,
+  location: ControllerLocation,
 ): Promise<ClusterEvidence> {
   const { hostSnapshots, shared } = view;
   const plans = new Map(planHosts(hostSnapshots, shared).map((plan) => [plan.host, plan]));
-  const [readings, names, verified] = await Promise.all([
+  const [readings, verified] = await Promise.all([
     Promise.all(
       hostSnapshots.flatMap((snapshot) => {
         const plan = plans.get(snapshot.target.wanted.host);
         return plan === undefined ? [] : [collectHostEvidence(snapshot, plan, view)];
       }),
     ),
-    resolveDnsNames(config),
     verify(config, view, service),
   ]);
   const hosts = readings.map(({ value }) => value);
-  const verification = [...verified, ...readings.flatMap(({ unverified }) => unverified)];
   // This comes last, because a NAT on the way may make the test connections look like served clients.
-  return { config, hosts, names, answers: await probeListeners(config), verification };
+  const own = await testFromController(config, location);
+  const verification = [...verified, ...[...readings, own].flatMap(({ unverified }) => unverified)];
+  return { config, hosts, ...own.value, verification };
 }
 
 async function verify(config: Config, { hostSnapshots }: ClusterSnapshot, service: string | null): Promise<Finding[]> {
@@ -150,56 +146,4 @@ function listArpQuestions(
 
 function listUnmanagedRips({ realservers }: Config, { onLink }: DesiredHost): Address[] {
   return realservers.flatMap(({ unmanaged, rips }) => (unmanaged ? rips.filter((rip) => onLink.includes(rip)) : []));
-}
-
-async function resolveDnsNames({ dns }: Config): Promise<ClusterEvidence['names']> {
-  const found = Object.keys(dns).map(async (name) => {
-    const lookups = await Promise.allSettled([resolve4(name), resolve6(name)]);
-    const addresses = lookups.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
-    const reason = lookups.flatMap((result) =>
-      result.status === 'rejected' ? [(result.reason as Error).message] : [],
-    )[0];
-    return [name, addresses.length > 0 ? addresses : (reason ?? 'no address records')] as const;
-  });
-  return Object.fromEntries(await Promise.all(found));
-}
-
-/** No request is sent, because the application's protocol is unknown. */
-async function probeListeners({ services }: Config): Promise<ListenerProbe[]> {
-  const listeners = services.flatMap(({ name, listen }) =>
-    listen
-      .filter((listener) => listener.protocol === 'tcp' && !hasSeveralPorts(listener))
-      .map((listener) => ({ service: name, ...listener })),
-  );
-  const { tryConnect: connect = tryConnect } = getSystem();
-  return Promise.all(
-    listeners.slice(0, MAX_PROBED_LISTENERS).map(async ({ service, address, port }) => ({
-      service,
-      listener: formatEndpoint(address, port),
-      ...(await connect(address, port)),
-    })),
-  );
-}
-
-const MAX_PROBED_LISTENERS = 50;
-
-function tryConnect(
-  host: Address,
-  port: number,
-  localPort = TEST_CONNECTION_PORTS.first + randomInt(TEST_CONNECTION_PORTS.count),
-): Promise<Pick<ListenerProbe, 'error' | 'isRefused'>> {
-  return new Promise((resolve) => {
-    const socket = dial({ host, port, timeout: 2_000, ...(localPort && { localPort }) });
-    const end =
-      (error: string | null, isRefused = false) =>
-      (): void => {
-        socket.destroy();
-        resolve({ error, isRefused });
-      };
-    socket.on('connect', end(null)).on('timeout', end('timed out after 2 s'));
-    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      if (localPort && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')) resolve(tryConnect(host, port, 0));
-      else end(message, code === 'ECONNREFUSED')();
-    });
-  });
 }

@@ -28,6 +28,9 @@ export interface HostEvidence {
   } | null;
 }
 
+/** Where the controller is, seen from the cluster. Elsewhere than on its network, a VIP can belong to a stranger. */
+export type ControllerLocation = 'on-network' | 'outside-lab' | 'behind-proxy' | 'unknown';
+
 /** The result of a test connection from the controller to a service's VIP and port. */
 export interface ListenerProbe {
   readonly service: string;
@@ -42,7 +45,7 @@ export interface ListenerProbe {
 export interface ClusterEvidence {
   readonly config: Config;
   readonly hosts: readonly HostEvidence[];
-  /** For each DNS name, the addresses that it resolves to on the controller, or the error. */
+  /** For each DNS name that was looked up, the addresses that it resolves to on the controller, or the error. */
   readonly names: Readonly<Record<string, readonly string[] | string>>;
   readonly answers: readonly ListenerProbe[];
   /** The result of the state and path verification, and the host checks that could not run. */

@@ -13,7 +13,8 @@ import { type ClusterEvidence, type HostEvidence, toSubject } from './diagnostic
 
 export function diagnoseDns({ config, names }: ClusterEvidence): Finding[] {
   return Object.entries(config.dns).flatMap(([name, wanted]) => {
-    const found = names[name] ?? 'the name was not looked up';
+    const found = names[name];
+    if (found === undefined) return [];
     const missing = typeof found === 'string' ? wanted : wanted.filter((address) => !found.includes(address));
     if (missing.length === 0) return [];
     const evidence = typeof found === 'string' ? found : `on this machine it resolves to ${found.join(', ')}`;
