@@ -68,7 +68,10 @@ export async function tryRun(lab: Lab, host: Host, command: readonly string[]): 
  */
 export async function dropConnection(paths: LabPaths, machine: Machine): Promise<void> {
   const path = getControlPath(paths, machine);
-  await execa('ssh', ['-F', paths.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], { reject: false });
+  await execa('ssh', ['-F', paths.sshConfig, '-o', `ControlPath=${path}`, '-O', 'exit', machine], {
+    reject: false,
+    timeout: 10_000,
+  });
   await rm(path, { force: true });
 }
 

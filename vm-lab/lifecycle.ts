@@ -5,6 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ROUTER_PACKAGES, startRouter } from './bgp-router.ts';
+import { dropConnection } from './exec.ts';
 import { writeSeed } from './first-boot-config-disk.ts';
 import { listMachines, type Machine } from './hosts-and-addresses.ts';
 import { ensureImage } from './image.ts';
@@ -64,8 +65,10 @@ export async function startLab(paths: LabPaths, options: UpOptions): Promise<voi
 /** Stops and removes a lab in any state. Returns false if there was no lab. */
 export async function stopLab(paths: LabPaths): Promise<boolean> {
   const namespace = await findNamespace(paths);
-  if (namespace !== undefined) await closeNamespace(namespace);
   const record = await readLabState(paths);
+  // The shared SSH connections run outside the lab's PID namespace, and would keep its network alive.
+  if (record !== undefined) await Promise.all(listMachines(record).map((machine) => dropConnection(paths, machine)));
+  if (namespace !== undefined) await closeNamespace(namespace);
   // After a failed start, the steps that ran beside the failed one may still create files.
   await rm(paths.folder, { recursive: true, force: true, maxRetries: 5 });
   return namespace !== undefined || record !== undefined;
@@ -80,7 +83,7 @@ function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal | unde
 }
 
 /** Installs the packages and builds the image that a lab needs. */
-async function prepareHost(
+export async function prepareHost(
   settings: LabSettings,
   machines: readonly Machine[],
   progress: ProgressReporter,

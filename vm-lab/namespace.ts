@@ -103,22 +103,22 @@ export async function findLabProcesses(namespace: Namespace): Promise<number[]> 
 }
 
 /**
- * Kills all processes of the lab, including the process that keeps its namespaces alive. Waits until they have exited.
+ * Kills the holder, and waits until the lab's machines have exited. The holder takes the lab's PID 1 with it, and the
+ * kernel then kills the other processes of that PID namespace. A command that has only entered the client's network
+ * belongs to its caller, and stays.
  */
-export async function closeNamespace(namespace: Namespace): Promise<void> {
-  const namespaceId = await readlink(`/proc/${namespace.pid}/ns/user`).catch(() => undefined);
-  if (namespaceId === undefined) return;
-  // A holder that has only just started is still in our namespace, whose other processes are not the lab's.
-  if (namespaceId === (await readlink('/proc/self/ns/user'))) return sendSignal(namespace.pid, 'SIGKILL');
-  for (let waitedMs = 0; waitedMs < 10_000; waitedMs += 20) {
-    const alive = await findProcessesInNamespace(namespaceId);
-    if (alive.length === 0) return;
-    for (const pid of alive) sendSignal(pid, 'SIGKILL');
+export async function closeNamespace({ pid }: Namespace): Promise<void> {
+  // A stopped holder cannot start PID 1 between the next two lines.
+  sendSignal(pid, 'SIGSTOP');
+  const init = (await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(() => '')).trim();
+  // The holder leads a process group. That includes PID 1, even before it has asked to die with the holder.
+  sendSignal(-pid, 'SIGKILL');
+  // PID 1 becomes a zombie only after all other processes of its namespace have exited.
+  const isRunning = async () => /^State:\t[^ZX]/m.test(await readFile(`/proc/${init}/status`, 'utf8').catch(() => ''));
+  for (let waitedMs = 0; init !== '' && (await isRunning()); waitedMs += 20) {
+    if (waitedMs >= 10_000) throw new LabError(`cannot stop the lab: process ${init} still runs 10 s after SIGKILL`);
     await sleep(20);
   }
-  throw new LabError(
-    `cannot stop the lab: these processes are still running 10 s after SIGKILL: ${(await findProcessesInNamespace(namespaceId)).join(' ')}`,
-  );
 }
 
 /** Sends a signal. A process that has already exited is ignored. */

@@ -66,7 +66,7 @@ export async function listLabObstacles(backend: Backend, machines: readonly Mach
 }
 
 /** Waits for all checks, and returns the LabErrors that they throw. */
-export async function collectObstacles(checks: readonly Promise<void>[]): Promise<LabError[]> {
+export async function collectObstacles(checks: readonly Promise<unknown>[]): Promise<LabError[]> {
   return (await Promise.allSettled(checks)).flatMap((result) => {
     if (result.status === 'fulfilled') return [];
     if (result.reason instanceof LabError) return [result.reason];
