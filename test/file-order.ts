@@ -1,7 +1,6 @@
-/** The order of test files. Lab files follow soak.ts, because a file that shares a lab builds on those before it. */
+/** The order of test files. */
 import { basename } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { SOAK_LAB_FILES } from './soak.ts';
 
 /** vitest starts the largest files first. These are small but slow, so the run would end with only them at work. */
 const SLOW_FILES = ['search', 'apply-verification', 'maintain-results', 'vrrp-interop'];
@@ -12,8 +11,6 @@ export class FileOrder extends BaseSequencer {
   }
 }
 
-function getPosition({ project, moduleId }: TestSpecification): number {
-  const name = basename(moduleId, '.test.ts');
-  if (project.name === 'lab') return SOAK_LAB_FILES.indexOf(name);
-  return SLOW_FILES.includes(name) ? -1 : 0;
+function getPosition({ moduleId }: TestSpecification): number {
+  return SLOW_FILES.includes(basename(moduleId, '.test.ts')) ? -1 : 0;
 }

@@ -1,8 +1,10 @@
-/** Installs the committed state of this repository with the commands in the README and the manual. */
+/** Installs this checkout, with its uncommitted changes, by the commands in the README and the manual. */
 import { globSync, readFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
+import { withMachineNetwork } from './sandbox/sandbox.ts';
+import { listSourceFiles } from './soak/source.ts';
 import { unpackFromSuite } from './unpack-packages.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
@@ -27,7 +29,8 @@ function findCommand(page: string, start: string) {
 
 /** Puts an npm release and the pinned Node.js where `nobody` can run them. */
 async function installNpm(version: number, home: string) {
-  await execa('npm', ['install', '--global', '--prefix', join(home, 'npm'), `npm@${version}`], { timeout: TIMEOUT_MS });
+  const args = ['install', '--global', '--prefix', join(home, 'npm'), `npm@${version}`];
+  await execa(...withMachineNetwork('npm', args), { timeout: TIMEOUT_MS });
   await cp(process.execPath, join(home, 'npm/bin/node'));
   return join(home, 'npm/bin');
 }
@@ -40,9 +43,16 @@ async function copyNewerHeaders(home: string) {
   return [join(home, 'include'), ...globSync(join(home, 'include/*-linux-gnu'))].join(':');
 }
 
+/** Makes a repository whose one commit has the files of this checkout. */
+async function commitCheckout(folder: string) {
+  for (const file of listSourceFiles(ROOT)) await cp(join(ROOT, file), join(folder, file), { verbatimSymlinks: true });
+  const script = 'git init -q && git add -Af && git -c user.name=test -c user.email=test@localhost commit -qm Source';
+  await execa('sh', ['-c', script], { cwd: folder, timeout: TIMEOUT_MS });
+}
+
 /** Returns the path of the installed program. The clone is deleted, so that the installation cannot depend on it. */
 export async function installLvsctl(source: 'tarball' | 'git', npmVersion: number, home: string) {
-  await execa('git', ['clone', '--quiet', '--depth=1', `file://${ROOT}`, join(home, 'lvsctl')]);
+  await commitCheckout(join(home, 'lvsctl'));
   // `sh -e` ignores a failure before `&&`, but not that of a subshell.
   const install =
     source === 'git'
@@ -64,10 +74,7 @@ export async function installLvsctl(source: 'tarball' | 'git', npmVersion: numbe
     npm_config_registry: registry,
   };
   const options = { env, extendEnv: false, all: true, timeout: TIMEOUT_MS };
-  const { all } = await execa(
-    'unshare',
-    ['--mount', 'sh', '-ec', AS_NOBODY, `${install}; ${linkManual}; rm -rf lvsctl`],
-    options,
-  );
+  const args = ['--mount', 'sh', '-ec', AS_NOBODY, `${install}; ${linkManual}; rm -rf lvsctl`];
+  const { all } = await execa(...withMachineNetwork('unshare', args), options);
   return { program: join(home, '.local/bin/lvsctl'), output: all };
 }

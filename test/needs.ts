@@ -5,7 +5,7 @@
 import { execa } from 'execa';
 import { COMPILER_PACKAGES, findMissingPackages, listRequirements } from '../vm-lab/host-packages.ts';
 import { checkNamespaces, collectObstacles, listLabObstacles } from '../vm-lab/prerequisites.ts';
-import { withRealtimePriority } from './realtime.ts';
+import { withRealtimePriority } from './realtime/priority.ts';
 
 const CROSS_COMPILER =
   process.arch === 'arm64'
@@ -53,6 +53,9 @@ export const TEST_PACKAGES = listRequirements({
   '/etc/services': 'netbase',
 });
 
+/** Only the soak's files need these. The name of each program is also a tag. */
+export const SOAK_PACKAGES = { 'ansible-playbook': 'ansible-core', dig: 'bind9-dnsutils' };
+
 async function explainFailure([file, ...args]: string[], reason: string): Promise<string[]> {
   return (await execa(file, args, { reject: false, timeout: 30_000 })).failed ? [reason] : [];
 }
@@ -64,12 +67,14 @@ export async function findUnmetNeeds(): Promise<Record<string, string[]>> {
     return missing.length === 0 ? [] : [reason ?? `needs Debian's ${missing.join(' and ')}`];
   };
   const toMessages = (errors) => errors.map(({ message }) => message);
-  const programs = Object.entries(TEST_PACKAGES).filter(([name]) => !name.startsWith('/'));
+  const programs = Object.entries({ ...TEST_PACKAGES, ...SOAK_PACKAGES }).filter(([name]) => !name.startsWith('/'));
   const root = process.getuid?.() === 0 ? [] : ['needs root'];
   const namespaces = toMessages(await collectObstacles([checkNamespaces()]));
   // Root's tests use no user namespace, and a container can allow only those.
   if (root.length + namespaces.length === 0)
     namespaces.push(...(await explainFailure(['unshare', '--net', '--mount', 'true'], 'needs CAP_SYS_ADMIN')));
+  // Without namespaces there is no sandbox, and root's tests would act on the machine itself.
+  if (root.length === 0) root.push(...namespaces);
   const linux = process.platform === 'linux' ? [] : ['needs Linux'];
   const packages = await find(TEST_PACKAGES, 'needs the missing Debian packages');
   return {

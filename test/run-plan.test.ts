@@ -2,19 +2,39 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from './bench/benchmarks.ts';
-import { planRun } from './run-plan.ts';
-import { SOAK_ONLY, STORY } from './soak.ts';
+import { estimateRunSeconds, parseRequest, planRun } from './run-plan.ts';
+import { hasTag, listImageSettings, listSoakFiles, SOAK_ONLY, STORY } from './soak/files.ts';
 
-const listJobs = (...words: string[]) => planRun(words, existsSync).stages.flat(2);
+const KNOWN = listSoakFiles('.');
+const LAB_FILES = globSync('test/lab/*.test.ts');
+const TRAITS = { isAlone: (file) => hasTag('.', file, 'alone'), estimateSeconds: (file) => file.length };
+const plan = (...words: string[]) => planRun(parseRequest(words, KNOWN), TRAITS);
+const listJobs = (...words: string[]) => plan(...words).flat(2);
 const listSteps = (...words: string[]) => listJobs(...words).map(({ step }) => step);
-const listWork = (jobs) => jobs.slice(2).flatMap(({ step, items }) => (items.length > 0 ? items : step));
 
-it('the eight shards together run every kind of test, every lab file and every benchmark, once', () => {
-  const labFiles = globSync('test/lab/**/*.test.ts').filter((file) => file !== `test/lab/${STORY}.test.ts`);
-  const all = ['unit', 'scenarios', 'netns', ...labFiles, ...Object.keys(BENCHMARKS)].sort();
-  const shards = [1, 2, 3, 4, 5, 6, 7, 8].map((shard) => listJobs('--soak', `--shard=${shard}/8`));
-  expect(shards.flatMap(listWork).sort()).toEqual(all);
-  expect(listWork(listJobs('--soak')).sort()).toEqual(all);
+it('the soak runs every test file and every benchmark, once', () => {
+  const all = [...globSync('test/**/*.test.{ts,tsx}'), ...Object.keys(BENCHMARKS).map((name) => `benchmarks/${name}`)];
+  expect(
+    listJobs('--soak')
+      .flatMap(({ files }) => files)
+      .sort(),
+  ).toEqual(all.sort());
+});
+
+it('runs lab files side by side, the longest first, and then those that need the machine alone', () => {
+  const words = ['agent', 'failover', 'ownership', 'handover', 'ipv6'].map((name) => `test/lab/${name}.test.ts`);
+  const stages = plan('--soak', ...words).slice(1);
+  const names = stages.map((lanes) => lanes.map((jobs) => jobs.map(({ files }) => basename(files[0], '.test.ts'))));
+  expect(names).toEqual([[['ownership'], ['agent'], ['ipv6']], [['failover', 'handover']]]);
+  expect(estimateRunSeconds(stages, { estimateSeconds: () => 10 })).toBe(40);
+});
+
+it('a lab file that reads the manual says so, and one that emulates a processor runs alone', () => {
+  const readsManual = (file) => /^import .*(docs\/|recipes\/steps|install-lvsctl)/m.test(readFileSync(file, 'utf8'));
+  expect(LAB_FILES.filter(readsManual)).toEqual(LAB_FILES.filter((file) => hasTag('.', file, 'manual')));
+  const emulated = LAB_FILES.filter((file) => listImageSettings('.', file)[0].backend === 'qemu');
+  expect(emulated).toContain('test/lab/selinux.test.ts');
+  expect(emulated.filter((file) => !TRAITS.isAlone(file))).toEqual([]);
 });
 
 it('a lab file applies each example topology except full.yaml', () => {
@@ -35,27 +55,26 @@ it('the files that are kept for the soak exist', () => {
   expect(files.filter((file) => !existsSync(file))).toEqual([]);
 });
 
-it('npm test runs every step except the benchmarks', () => {
-  expect(listSteps().sort().join(' ')).toBe('build dead-code lab lint netns packages scenarios types unit');
+it('npm test runs every step except the benchmarks, and one lab file', () => {
+  expect(listSteps().sort().join(' ')).toBe('build dead-code lab lint netns packages realtime scenarios types unit');
+  expect(listJobs().flatMap(({ files }) => files)).toEqual([STORY]);
 });
 
 it.each([
   ['lint types', 'types lint'],
   ['build', 'build'],
   ['netns', 'packages build netns'],
-  ['test/lab/story.test.ts test/summary.test.ts', 'packages build unit lab'],
+  ['--soak benchmarks/top', 'packages build benchmarks'],
+  ['test/lab/story.test.ts test/summary.test.ts', 'packages build lab unit'],
 ])('%s runs the steps %s', (words, steps) => {
   expect(listSteps(...words.split(' ')).join(' ')).toBe(steps);
 });
 
 it.each([
-  ['--shard=1/8', ['npm run test:soak']],
-  ['--soak --shard=9/8 --shard=1/4', ['K from 1 to 8', 'K from 1 to 8']],
-  ['--soak --shard=1/8 test/summary.test.ts', ['either a shard or test files']],
-  ['--soak --shard=1/8 lint', ['no part of: lint']],
+  ['--status', ['npm run test:soak']],
   ['units test/none.test.ts', ['one of the steps', 'no such test file']],
 ])('%s is refused', (words, errors) => {
-  expect(planRun(words.split(' '), existsSync)).toEqual({
+  expect(parseRequest(words.split(' '), KNOWN)).toEqual({
     errors: errors.map((text) => expect.stringContaining(text)),
   });
 });

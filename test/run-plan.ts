@@ -1,82 +1,97 @@
 /** Decides from the command line what run.ts runs, and what may run side by side. */
-import { BENCHMARKS } from './bench/benchmarks.ts';
-import { SHARDS } from './soak.ts';
+import { getStep, isTestFile, STORY } from './soak/files.ts';
 
 export interface Job {
   readonly step: string;
-  /** The test files, or the name of a benchmark. Without any, the whole step runs. */
-  readonly items: readonly string[];
-  /** Whether the command line asks for the job by name. It then fails if this machine can run nothing of it. */
+  /** The test files, or one benchmark. Without any, the whole step runs. */
+  readonly files: readonly string[];
+}
+
+/** The jobs of a lane run in sequence. A stage runs two of its lanes at a time, in their order. */
+export type Stage = readonly (readonly Job[])[];
+
+export interface Request {
+  readonly isSoak: boolean;
+  /** List the results of the soak, and run nothing. */
+  readonly isStatus: boolean;
+  readonly steps: readonly string[];
+  readonly files: readonly string[];
+  /** Whether the command line names steps or files. A job then fails if this machine can run nothing of it. */
   readonly isNamed: boolean;
 }
 
-/** The lanes of a stage run side by side, and the jobs of a lane run in sequence. */
-export type Stage = readonly (readonly Job[])[];
+export interface FileTraits {
+  isAlone(file: string): boolean;
+  estimateSeconds(file: string): number;
+}
 
 const PREPARATION = ['packages', 'build'];
+const STATIC_CHECKS = ['types', 'lint', 'dead-code'];
+const NEEDS_BUILD = ['scenarios', 'netns', 'realtime', 'lab', 'benchmarks'];
+const STEPS = [...PREPARATION, ...STATIC_CHECKS, 'unit', ...NEEDS_BUILD];
 /** The first lane mostly waits for timers, and the second one keeps the processors busy. */
 const LANES = [
-  ['lab', 'netns'],
-  ['types', 'lint', 'dead-code', 'unit', 'scenarios'],
+  ['lab', 'netns', 'realtime'],
+  [...STATIC_CHECKS, 'unit', 'scenarios'],
 ];
-const NEEDS_BUILD = ['scenarios', 'netns', 'lab', 'benchmarks'];
-const STEPS = [...PREPARATION, 'types', 'lint', 'dead-code', 'unit', ...NEEDS_BUILD];
-const SHARD_OPTIONS = SHARDS.map((_, index) => `--shard=${index + 1}/${SHARDS.length}`);
 
-export const isTestFile = (word: string) => /\.test\.tsx?$/.test(word);
-
-/** @param words - the arguments, with paths relative to the repository */
-export function planRun(
-  words: readonly string[],
-  exists: (path: string) => boolean,
-): { stages: Stage[] } | { errors: string[] } {
+/**
+ * @param words - the arguments, with paths relative to the repository
+ * @param known - every test file and benchmark
+ */
+export function parseRequest(words: readonly string[], known: readonly string[]): Request | { errors: string[] } {
   const isSoak = words.includes('--soak');
-  const errors = words.flatMap((word) => findError(word, isSoak, exists) ?? []);
-  if (errors.length > 0) return { errors };
-  const [steps, files] = [STEPS.filter((step) => words.includes(step)), words.filter(isTestFile)];
-  const shards = SHARDS.filter((_, index) => words.includes(SHARD_OPTIONS[index]));
-  if (shards.length > 0 && files.length > 0) return { errors: ['give either a shard or test files'] };
+  const options = isSoak ? ['--soak', '--status'] : [];
+  const unknown = words.filter((word) => ![options, STEPS, known].some((list) => list.includes(word)));
+  if (unknown.length > 0) return { errors: unknown.map(explainUnknown) };
 
-  const isWhole = steps.length + files.length === 0;
+  const isNamed = words.some((word) => !options.includes(word));
   const defaults = isSoak ? ['unit', ...NEEDS_BUILD] : LANES.flat();
-  const jobs = STEPS.flatMap((step) => {
-    const own = files.filter((file) => getStepOfFile(file) === step);
-    if (own.length > 0) return { step, items: own, isNamed: true };
-    if (!(isWhole ? defaults : steps).includes(step)) return [];
-    return divideStep(step, isSoak, shards).map((items) => ({ step, items, isNamed: !isWhole }));
-  });
-  if (jobs.length === 0) return { errors: [`this shard has no part of: ${steps.join(', ')}`] };
+  const steps = isNamed ? STEPS.filter((step) => words.includes(step)) : defaults;
+  const isInSteps = (file: string) =>
+    steps.includes(getStep(file)) && (isSoak || file === STORY || getStep(file) === 'benchmarks');
+  const files = known.filter((file) => words.includes(file) || isInSteps(file));
+  const wholeSteps = steps.filter((step) => !files.some((file) => getStep(file) === step));
+  return { isSoak, isStatus: words.includes('--status'), steps: wholeSteps, files, isNamed };
+}
 
-  const select = (lane: readonly string[]) => lane.flatMap((name) => jobs.filter(({ step }) => step === name));
-  const needsBuild = files.length > 0 || select(NEEDS_BUILD).length > 0;
+function explainUnknown(word: string): string {
+  if (isTestFile(word)) return `${word}: there is no such test file`;
+  if (word === '--status') return `${word}: run \`npm run test:soak -- --status\``;
+  return `${word}: expected a file such as ${STORY}, or one of the steps ${STEPS.join(', ')}`;
+}
+
+export function planRun({ isSoak, isNamed, steps, files }: Request, traits: FileTraits): Stage[] {
+  const listJobs = (step: string): Job[] => {
+    const own = files.filter((file) => getStep(file) === step);
+    if (step === 'lab' || step === 'benchmarks') return own.map((file) => ({ step, files: [file] }));
+    return own.length > 0 || steps.includes(step) ? [{ step, files: own }] : [];
+  };
+  const needsBuild = files.length > 0 || NEEDS_BUILD.some((step) => steps.includes(step));
   const preparation = PREPARATION.filter((step) => needsBuild || steps.includes(step)).map((step) => ({
     step,
-    items: [],
-    isNamed: steps.includes(step),
+    files: [],
   }));
-  // Many tests of the soak measure a gap or an outage, so they get the machine to themselves.
-  const lanes = isWhole && !isSoak ? LANES : [STEPS.slice(PREPARATION.length)];
-  return { stages: [[preparation], lanes.map(select)] };
+  if (!isSoak && !isNamed) return [[preparation], LANES.map((lane) => lane.flatMap(listJobs))];
+
+  const jobs = STEPS.slice(PREPARATION.length).flatMap(listJobs);
+  const isShared = ({ step, files: [file] }: Job) => step === 'lab' && !traits.isAlone(file);
+  // The longest files start first, so that both lanes end at about the same time.
+  const shared = jobs.filter(isShared).sort((a, b) => estimateJob(b, traits) - estimateJob(a, traits));
+  return [[preparation], shared.map((job) => [job]), [jobs.filter((job) => !isShared(job))]];
 }
 
-function findError(word: string, isSoak: boolean, exists: (path: string) => boolean): string | null {
-  if (word === '--soak' || STEPS.includes(word) || (isSoak && SHARD_OPTIONS.includes(word))) return null;
-  if (isTestFile(word)) return exists(word) ? null : `${word}: there is no such test file`;
-  if (word.startsWith('--shard'))
-    return `${word}: run \`npm run test:soak -- --shard=K/${SHARDS.length}\`, with K from 1 to ${SHARDS.length}`;
-  return `${word}: expected a file such as test/lab/story.test.ts, or one of the steps ${STEPS.join(', ')}`;
+function estimateJob({ files }: Job, { estimateSeconds }: FileTraits): number {
+  return files.reduce((total, file) => total + estimateSeconds(file), 0);
 }
 
-function getStepOfFile(file: string): string {
-  return /^test\/(scenarios|netns|lab)\//.exec(file)?.[1] ?? 'unit';
-}
-
-/** Returns the items of each job of a step. No `shards` means all of them. */
-function divideStep(step: string, isSoak: boolean, shards: typeof SHARDS): string[][] {
-  if (step === 'lab' && isSoak) {
-    const labs = (shards.length > 0 ? shards : SHARDS).flatMap((shard) => shard.labs);
-    return labs.map((names) => names.split(' ').map((name) => `test/lab/${name}.test.ts`));
-  }
-  if (shards.length > 0 && !shards.some(({ steps }) => steps.includes(step))) return [];
-  return step === 'benchmarks' ? Object.keys(BENCHMARKS).map((name) => [name]) : [[]];
+/** The quick files of one job overlap, so their share is somewhat too high. */
+export function estimateRunSeconds(stages: readonly Stage[], traits: FileTraits): number {
+  const estimateStage = (lanes: Stage) => {
+    const ends = [0, 0];
+    for (const lane of lanes)
+      ends[ends.indexOf(Math.min(...ends))] += lane.reduce((total, job) => total + estimateJob(job, traits), 0);
+    return Math.max(...ends);
+  };
+  return stages.reduce((total, lanes) => total + estimateStage(lanes), 0);
 }

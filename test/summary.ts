@@ -15,6 +15,7 @@ export interface TestResult {
 export interface FileResult {
   readonly file: string;
   readonly hasFailed: boolean;
+  readonly seconds: number;
   readonly tests: readonly TestResult[];
 }
 
@@ -49,14 +50,8 @@ export function addSummaries(summaries: readonly Summary[]): Summary {
   };
 }
 
-/** A file or a run that fails without a failed test (a load error, a hook, an unhandled error) counts as one failure. */
-export function summarizeRun(files: readonly FileResult[], exitCode: number): Summary {
-  const summary = addSummaries(files.map(summarizeFile));
-  if (exitCode === 0 || summary.failed.length > 0) return summary;
-  return { ...summary, failed: [`vitest exited with code ${exitCode}`] };
-}
-
-function summarizeFile({ file, hasFailed, tests }: FileResult): Summary {
+/** A file that fails without a failed test (a load error, a hook, an unhandled error) counts as one failure. */
+export function summarizeFile({ file, hasFailed, tests }: FileResult): Summary {
   const summary = addSummaries(tests.map((test) => summarizeTest(file, test)));
   return hasFailed && summary.failed.length === 0 ? { ...summary, failed: [file] } : summary;
 }

@@ -2,16 +2,20 @@ import { defineConfig } from 'vitest/config';
 import { SEARCH_PATH } from '../vm-lab/host-packages.ts';
 import { FileOrder } from './file-order.ts';
 import { findUnmetNeeds } from './needs.ts';
-import { SOAK_ONLY, STORY } from './soak.ts';
+import { enterSandbox } from './sandbox/sandbox.ts';
+import { isTestFile, SOAK_ONLY } from './soak/files.ts';
 import { SummaryReporter } from './summary-reporter.ts';
+
+// This covers every way to start vitest. knip also loads this file.
+if (process.env['VITEST']) enterSandbox({ allowsRealtime: process.argv.includes('realtime') });
 
 const isSoak = process.env['LVSCTL_TEST_SOAK'] === '1';
 
 /** A file that is named on the command line runs even if it normally belongs to the soak. */
-const hasNamedFiles = Number(process.env['LVSCTL_TEST_NAMED_FILES']) > 0;
+const namedFileCount = process.argv.filter(isTestFile).length;
 
 function listExcluded(kind: keyof typeof SOAK_ONLY): string[] {
-  return isSoak || hasNamedFiles ? [] : SOAK_ONLY[kind].map((name) => `test/${kind}/${name}.test.ts`);
+  return isSoak || namedFileCount > 0 ? [] : SOAK_ONLY[kind].map((name) => `test/${kind}/${name}.test.ts`);
 }
 
 /** vitest's default of one second is too short on a busy machine. */
@@ -19,13 +23,13 @@ const LONG_POLL = { poll: { timeout: 20_000, interval: 20 } };
 
 /**
  * `unit` is pure and fast. `scenarios` runs whole programs on this machine (sshd on loopback, the built bundle). `netns` needs
- * network namespaces, and most of its files need root. `lab` needs the User-Mode Linux lab.
- * No project retries its tests: see test/retry.ts.
+ * network namespaces, and most of its files need root. Only `realtime` may use real-time priority. `lab` needs the
+ * User-Mode Linux lab. No project retries its tests: see test/retry.ts.
  */
 const projects = {
   unit: {
     include: ['test/**/*.test.{ts,tsx}'],
-    exclude: ['test/{netns,lab,scenarios}/**'],
+    exclude: ['test/{netns,lab,realtime,scenarios}/**'],
     // in the soak, a property test has a hundred times as many cases
     testTimeout: isSoak ? 600_000 : 120_000,
     // files share a process, because loading the same modules again took most of the time
@@ -56,9 +60,14 @@ const projects = {
     hookTimeout: 120_000,
     expect: LONG_POLL,
   },
+  realtime: {
+    include: ['test/realtime/*.test.ts'],
+    testTimeout: 120_000,
+    fileParallelism: false,
+    expect: LONG_POLL,
+  },
   lab: {
-    include: [`test/lab/${hasNamedFiles ? '*' : STORY}.test.ts`],
-    globalSetup: ['test/lab/lab-setup.ts'],
+    include: ['test/lab/*.test.ts'],
     testTimeout: 300_000,
     hookTimeout: 300_000,
     fileParallelism: false,
@@ -72,13 +81,17 @@ const provide = {
   soak: isSoak,
 };
 
-const unmet = await findUnmetNeeds();
+// The tags `alone` and `manual` are for the soak (soak/files.ts), and need nothing.
+const unmet = { ...(await findUnmetNeeds()), alone: [], manual: [] };
 const tags = Object.entries(unmet).map(([name, reasons]) => ({ name, ...(reasons.length > 0 && { skip: true }) }));
 
 export default defineConfig({
   root: new URL('..', import.meta.url).pathname,
   test: {
-    reporters: [hasNamedFiles ? 'verbose' : 'default', new SummaryReporter(unmet)],
+    reporters: [
+      namedFileCount > 0 && namedFileCount <= 5 ? 'verbose' : 'default',
+      ...(process.env['LVSCTL_TEST_REPORT'] ? [new SummaryReporter(unmet)] : []),
+    ],
     sequence: { sequencer: FileOrder },
     // concurrent tests (the interoperation matrix) wait for timers, so there may be more of them than processors
     maxConcurrency: 8,

@@ -10,11 +10,7 @@ permissions:
 
 jobs:
   soak:
-    strategy:
-      fail-fast: false
-      matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     uses: ./.github/workflows/on-debian.yml
     with:
-      arguments: --soak --shard=${{ matrix.shard }}/8
-      minutes: 150
+      arguments: --soak
+      minutes: 360

@@ -1,11 +1,12 @@
 /**
  * All benchmarks. `smallest` has the options that only show, in a minute or two, that a benchmark still works.
- * With `takesRelease`, it can measure an earlier release instead of this tree.
+ * With `takesRelease`, it can measure an earlier release instead of this tree. `packages` are its Debian packages.
  */
 export const BENCHMARKS = {
   apply: {
     load: async () => (await import('./apply/apply.ts')).benchApply,
     smallest: '--rounds 1 --ansible 0',
+    packages: { '/usr/lib/python3/dist-packages/ansible_collections/ansible/posix': 'ansible' },
     takesRelease: true,
   },
   'first-apply': {
@@ -38,6 +39,7 @@ export const BENCHMARKS = {
   fleet: {
     load: async () => (await import('./fleet/fleet.ts')).benchFleet,
     smallest: '--hosts 3 --rounds 1',
+    packages: { 'ansible-playbook': 'ansible-core' },
   },
   forwarding: {
     load: async () => (await import('./forwarding/forwarding.ts')).benchForwarding,

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
+import { withFileLock } from '../../vm-lab/file-lock.ts';
+import { withMachineNetwork } from '../sandbox/sandbox.ts';
 import { RELEASED_COMMITS } from './released.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
@@ -12,19 +14,22 @@ const BUILD_TIMEOUT_MS = 300_000;
 export async function buildReleasedLvsctl(release: keyof typeof RELEASED_COMMITS = '0.1.0') {
   const commit = RELEASED_COMMITS[release];
   const folder = join(ROOT, '.cache', `release-${commit}`);
-  if (!existsSync(folder)) {
-    await mkdir(join(ROOT, '.cache'), { recursive: true });
+  await mkdir(join(ROOT, '.cache'), { recursive: true });
+  // Two labs can need the same release at once.
+  await withFileLock(`${folder}.lock`, async () => {
+    if (existsSync(folder)) return;
     const temporary = await mkdtemp(`${folder}-`);
     try {
       await extractRelease(commit, temporary);
       const options = { cwd: temporary, timeout: BUILD_TIMEOUT_MS };
-      await execa('npm', ['ci', '--prefix', temporary, '--include=dev', '--ignore-scripts', '--no-audit'], options);
+      const install = ['ci', '--prefix', temporary, '--include=dev', '--ignore-scripts', '--no-audit'];
+      await execa(...withMachineNetwork('npm', install), options);
       await execa(join(temporary, `node_modules/node-linux-${process.arch}/bin/node`), ['bin/build.ts'], options);
       await rename(temporary, folder);
     } finally {
       await rm(temporary, { recursive: true, force: true });
     }
-  }
+  });
   return join(folder, 'bin/lvsctl');
 }
 

@@ -13,7 +13,7 @@ import { eventually } from '../wait.ts';
 import { lvsctl, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const ORIGIN = 'http://10.77.1.254:8099';
 const TOKEN = 't0ken';
 /** Prints each accepted body on one line. The path /down stands for a webhook that is out of order. */

@@ -2,12 +2,12 @@
  * Runs playbooks on two lab machines through sudo, once with ansible-playbook and once with lvsctl, from the same
  * initial state. They cover files, systemd and a web server. test/scenarios/ansible.test.ts compares the others.
  */
+// @module-tag ansible-playbook
 import { cpSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
+import { afterAll, describe, expect, it } from 'vitest';
 import { getAddress } from '../../vm-lab/hosts-and-addresses.ts';
 import { LOGIN_USER } from '../../vm-lab/ssh.ts';
 import { startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
@@ -33,7 +33,6 @@ find ${WRITTEN_PATHS} -type f -exec sha256sum {} + 2>/dev/null | sort -k 2`;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-ansible-'));
 const runOnBoth = (text: string) => Promise.all(MACHINES.map((machine) => sh(lab(), machine, text)));
 
-beforeAll(() => ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' }));
 afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
   await runOnBoth(RESET_SCRIPT);

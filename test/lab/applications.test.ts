@@ -1,4 +1,5 @@
 /** Tests VIPs without services: Debian's HAProxy and Unbound on the directors, and an address that a provider routes. */
+// @module-tag alone
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,7 +17,7 @@ import { findVipOwners, installFile, lvsctl, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, readNextHops, waitForNextHops } from './scale-out/steps.ts';
 
-const lab = labForTests({ fresh: true, scaleOut: true, machines: [...DIRECTORS, 'web1'] });
+const lab = labForTests({ scaleOut: true, machines: [...DIRECTORS, 'web1'] });
 const [VIP, ROUTED_VIP, DNS_VIP] = ['10.77.1.100', '10.77.9.100', '10.77.9.53'];
 const [PAIR, TOKEN] = [DIRECTORS.slice(0, 2), 'tok-5f1c9e7a2b8d4036'];
 const LONG = { timeout: 900_000 };

@@ -17,7 +17,7 @@ import {
   WEBS,
 } from './layout-commands.ts';
 
-const lab = labForTests({ fresh: true, machines: [...DIRECTORS, ...WEBS] });
+const lab = labForTests({ machines: [...DIRECTORS, ...WEBS] });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const URL6 = 'http://[fd77:1::100]/';

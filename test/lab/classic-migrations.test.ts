@@ -3,6 +3,7 @@
  * from the running directors, migrated one director at a time, and migrated back. Each step prints its failed requests.
  * Select one set-up with `-t`.
  */
+// @module-tag alone
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +20,7 @@ import { labForTests } from './lab-for-tests.ts';
 
 const DIRECTORS = ['lb1', 'lb2'] as const;
 const REALSERVERS = ['web1', 'web2'] as const;
-const lab = labForTests({ fresh: true, machines: [...DIRECTORS, ...REALSERVERS] });
+const lab = labForTests({ machines: [...DIRECTORS, ...REALSERVERS] });
 const PASSWORD = 'classic1';
 const GATEWAY = '10.77.2.1';
 /** Below the second after which a client repeats its SYN. */

@@ -11,7 +11,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess } from './layout-commands.ts';
 import { expectVerifiedUnderLoad, waitForEndOfHandOver } from './repeated-verification.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const TOPOLOGY = situationPath('data-path/containers');
 const [DR, NAT] = ['http://10.77.1.130/', 'http://10.77.1.131/'];
 /** What the kernel gives a host with more than 1 GB. A lab machine gets 2,048 entries, enough for 17 connections/s. */

@@ -11,7 +11,7 @@ import { enableFarClients, startFarRequests } from './far-client.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const TOPOLOGY = situationPath('data-path/all-modes');
 const URL = 'http://10.77.1.100/';
 /** The machines never get an IPv6 default route. */

@@ -14,7 +14,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, runOnAll } from './layout-commands.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const BASE = situationPath('maintenance/dr-and-nat');
 const EXCHANGE = join(dirname(BASE), 'exchange.py');
 const VIPS = { DR: '10.77.1.100', NAT: '10.77.1.101' };

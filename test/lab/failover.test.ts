@@ -2,6 +2,7 @@
  * Tests what clients notice when the MASTER's machine or one of the agent's processes dies. Service gaps are compared
  * with the VRRP timers, allowing for the scheduling delay of the load generator.
  */
+// @module-tag alone
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runScript, tryRun } from '../../vm-lab/exec.ts';

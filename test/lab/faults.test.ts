@@ -1,4 +1,5 @@
 /** Tests the lab's fault injection. Each fault is observed from the client. */
+// @module-tag alone
 
 import { expect, it } from 'vitest';
 import { run, runScript, tryRun } from '../../vm-lab/exec.ts';

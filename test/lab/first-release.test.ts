@@ -13,7 +13,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
 const { readFixture, readFixtureLines, readJsonFixture } = openFixtures('0.1.0');
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const DR_VIP = '10.77.1.100';
 const DR_URL = `http://${DR_VIP}/`;
 const NAT_URL = 'http://10.77.1.101:8080/';

@@ -2,6 +2,7 @@
  * Tests planned failovers under load. In DR and TUN mode, no connection is affected, whatever happens to the old MASTER
  * afterwards. In NAT mode, the command reports in advance how many connections would be lost.
  */
+// @module-tag alone
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
@@ -11,8 +12,7 @@ import { eventually } from '../wait.ts';
 import { apply, findArpResponders, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 /**
  * The gap is a few milliseconds on an idle machine and longer on a busy one. The test prints it; the benchmark measures
  * it.

@@ -1,4 +1,5 @@
 /** Tests fapolicyd with its stock rules, noexec and dnf, on Debian 13's own kernel. */
+// @module-tag alone
 import { resolve } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
@@ -8,7 +9,7 @@ import { runOnAll } from './layout-commands.ts';
 import { expectAllModesToServe, expectEmptyPlan, STOCK_TIMEOUT_MS, succeed } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'web1'] as const;
-const lab = labForTests({ fresh: true, backend: 'qemu', machines: MACHINES });
+const lab = labForTests({ backend: 'qemu', machines: MACHINES });
 const TOPOLOGY = situationPath('stock/one-director');
 const ADD_ROUTE = 'ip route add default via 10.77.1.254';
 

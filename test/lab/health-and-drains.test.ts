@@ -8,7 +8,7 @@ import { findVipOwners, lvsctl, sendRequests, sh, situationPath } from './cluste
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const PATIENT = { timeout: 40_000, interval: 500 };

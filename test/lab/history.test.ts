@@ -4,7 +4,7 @@ import { eventually } from '../wait.ts';
 import { lvsctl, sendRequests, situationPath, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const [BASE, NEWER] = [situationPath('cluster/base'), situationPath('cluster/newer-copy')];
 
 async function run(exitCode: number, ...args: string[]) {

@@ -4,7 +4,7 @@ import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './
 import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, failOver, requireSuccess, runOnAll, withEdited } from './layout-commands.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const [NAT, VIP] = [topologyPath('nat'), '10.77.1.101'];
 const SOON = { timeout: 45_000, interval: 1_000 };
 const DROP = 'iptables-legacy -P FORWARD DROP';

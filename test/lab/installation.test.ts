@@ -1,4 +1,5 @@
 /** Installs lvsctl as a user would, and runs a cluster with the installed program. */
+// @module-tag manual
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -54,7 +55,6 @@ it(
     const { program, home } = await install('tarball', 12);
     const lvsctl = (...args: string[]) => execa(program, args, { cwd: home, stdin: 'ignore', timeout: TIMEOUT_MS });
     const name = ['--name', TEST_LAB];
-    await lvsctl('lab', 'down', ...name);
     await lvsctl('lab', 'up', ...name);
     await lvsctl('init');
     await fillIn(home, getLabPaths(TEST_LAB).inventory);

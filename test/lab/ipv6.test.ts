@@ -15,8 +15,7 @@ import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './
 import { labForTests } from './lab-for-tests.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
-/** Needs a fresh lab: other topologies use other addresses, and apply would wait for their connections to expire. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = 'fd77:1::100';
 const GATEWAY = 'fd77:2::1';
 const DR = `http://[${VIP}]/`;

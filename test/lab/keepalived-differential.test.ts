@@ -7,7 +7,7 @@ import { CASES, type Expectation } from './keepalived-differential/cases.ts';
 import { DirectorPair, MACHINES } from './keepalived-differential/director-pair.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, machines: MACHINES });
+const lab = labForTests({ machines: MACHINES });
 let pair: DirectorPair;
 
 beforeAll(async () => {

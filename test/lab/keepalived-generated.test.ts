@@ -10,7 +10,7 @@ import { generateConfig } from '../controller/convert/keepalived/generate-config
 import { compareWithKeepalived, removeReportedStatements } from './keepalived-generated/compare.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1'] });
+const lab = labForTests({ machines: ['lb1'] });
 const readHelper = (name) => readFileSync(join(import.meta.dirname, 'keepalived-generated', name), 'utf8');
 const readSample = (name) =>
   readFileSync(join(import.meta.dirname, `../controller/convert/keepalived/samples/${name}.conf`), 'utf8');

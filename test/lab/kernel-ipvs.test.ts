@@ -1,3 +1,4 @@
+// @module-tag alone
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runInUml } from './uml/boot.ts';
 

@@ -9,7 +9,7 @@ import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-comman
 import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 

@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { getAddress, type Machine } from '../../vm-lab/hosts-and-addresses.ts';
 import type { Lab } from '../../vm-lab/open-running-lab.ts';
 import { type LvsctlProcess, startBuiltLvsctl } from '../scenarios/lvsctl-process.ts';
+import { signalProcess } from '../signal-process.ts';
 import { withAllowRemovals } from './cluster-commands.ts';
 
 interface LabLvsctlProcess extends LvsctlProcess {
@@ -23,7 +24,7 @@ export function startLvsctl(
     async cut(machine) {
       const pids = await findProxyPids(running.pid, getAddress(machine, 'mgmt'));
       if (pids.length === 0) throw new Error(`no connection to ${machine}`);
-      for (const pid of pids) process.kill(pid, 'SIGKILL');
+      for (const pid of pids) signalProcess(pid, 'SIGKILL');
     },
   };
 }

@@ -1,18 +1,17 @@
 /** Tests lvsctl together with the real ansible-playbook under load, with each of the two programs in control. */
+// @module-tag ansible-playbook
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { startRequests } from '../../vm-lab/traffic.ts';
 import { LVSCTL } from '../scenarios/lvsctl-process.ts';
 import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const REALSERVERS = ['web1', 'web2', 'web3'] as const;
 const LICENCE_KEY = 'only-in-the-vault';
@@ -30,7 +29,6 @@ const getEnvironment = () => ({
 });
 
 beforeAll(async () => {
-  await ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
   cpSync(resolve(import.meta.dirname, 'maintain-local'), folder, { recursive: true });
   writeFileSync(join(folder, 'password'), 'vault password\n');
   mkdirSync(join(folder, 'group_vars'));

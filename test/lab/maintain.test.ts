@@ -16,8 +16,7 @@ import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** Needs a fresh lab, because nginx would still hold the connections of clients that other tests have killed. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REALSERVERS = ['web1', 'web2', 'web3'] as const;

@@ -1,19 +1,15 @@
 /** Types the commands of the manual that need hosts into a shell, in a new home folder, and compares their output. */
+// @module-tag manual
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { DEFAULT_NAME, getLabPaths } from '../../vm-lab/lab-paths.ts';
-import { stopLab } from '../../vm-lab/lifecycle.ts';
 import { LAB_PAGES, parseConsoleBlock, toOutputPattern } from '../docs/console-examples.ts';
 import { listBlocks, ROOT, read } from '../docs/pages.ts';
-import { TEST_LAB } from './lab-for-tests.ts';
-import { startLabGuard } from './start-lab-guard.ts';
 
 const TIMEOUT_MS = 900_000;
 let home = '';
-let stopGuard = async () => {};
 
 const getEnvironment = () => ({
   HOME: home,
@@ -23,14 +19,12 @@ const getEnvironment = () => ({
 });
 
 beforeEach(async () => {
-  await stopLab(getLabPaths(TEST_LAB));
   home = await mkdtemp(join(tmpdir(), 'manual-'));
   for (const name of ['bin', 'inventory']) await symlink(join(ROOT, name), join(home, name));
-  stopGuard = startLabGuard(DEFAULT_NAME, { ...process.env, ...getEnvironment() });
 });
 
 afterEach(async () => {
-  await stopGuard();
+  await expectSuccess('bin/lvsctl lab down');
   await rm(home, { recursive: true });
 });
 

@@ -1,4 +1,5 @@
 /** Tests the commands that look at connections while the directors have a million of them. */
+// @module-tag alone
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { run as runOn } from '../../vm-lab/exec.ts';
@@ -19,7 +20,7 @@ const SITES = [
 ];
 
 describe.each(SITES)('a million connections in $mode', ({ mode, network, syncId, vip, port }) => {
-  const lab = labForTests({ fresh: true, ...LARGE_DIRECTORS });
+  const lab = labForTests(LARGE_DIRECTORS);
   const file = topologyPath(mode);
   const url = `http://${vip}:${port}/`;
   const run = (args: string[], exitCode = 0) => runLogged(lab(), file, args, exitCode);
@@ -101,7 +102,7 @@ describe.each(SITES)('a million connections in $mode', ({ mode, network, syncId,
 });
 
 describe('a director that is too slow', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const file = topologyPath('nat');
 
   it('does not hold up failover or doctor with its connection table', LONG, async () => {

@@ -1,4 +1,5 @@
 /** Tests a cluster with 250 VRRP instances, and a VRRP process that cannot keep up. */
+// @module-tag alone
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,7 +12,7 @@ import { labForTests } from './lab-for-tests.ts';
 const COUNT = 250;
 const WAIT = { timeout: 90_000, interval: 1000 };
 const LONG = { timeout: 600_000 };
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'many-instances-'));
 const file = join(folder, 'topology.yaml');
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,5 @@
 /** Tests a cluster with 2,300 services of 16 realservers each. */
+// @module-tag alone
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +13,7 @@ const SERVICES = 2300;
 const LAST_SERVICE = `http://${VIP}:3300/`;
 const LONG = { timeout: 900_000 };
 const WAIT = { timeout: 120_000, interval: 1000 };
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web3'], ...LARGE_DIRECTORS });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web3'], ...LARGE_DIRECTORS });
 const folder = mkdtempSync(join(tmpdir(), 'many-services-'));
 const file = join(folder, 'topology.yaml');
 afterAll(() => rmSync(folder, { recursive: true }));

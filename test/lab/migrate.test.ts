@@ -3,6 +3,7 @@
  * a mixed pair, migrate the MASTER, and revert both. Each phase prints the number of failed requests and the longest
  * gap.
  */
+// @module-tag alone
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -17,7 +18,7 @@ import { type CommandResult, findVipOwners, lvsctl, sh } from './cluster-command
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const CONF = resolve(import.meta.dirname, '../controller/convert/keepalived/cases/pair');
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;

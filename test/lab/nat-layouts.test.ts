@@ -26,7 +26,7 @@ import {
   withEdited,
 } from './layout-commands.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.101';
 const BALANCED = { web1: 2, web2: 2 };
 const SOON = { timeout: 20_000, interval: 500 };

@@ -14,7 +14,7 @@ import { waitForSync } from './scale-out/steps.ts';
 import { confirmOn, killAtCanary } from './trial-steps.ts';
 
 describe('with VRRP, default timers and no fail-open', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const isolate = (director) => Promise.all(['front', 'back'].map((network) => cutLink(lab(), director, network)));
   const waitForOwners = (...owners) => expect.poll(() => findVipOwners(lab(), '10.77.1.140'), WAIT).toEqual(owners);
   const readInstances = async (director) => (await readState(lab(), director)).vrrp.instances;

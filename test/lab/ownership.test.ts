@@ -11,7 +11,7 @@ import { findVipOwners, lvsctl, sendRequests, sh, situationPath, topologyPath } 
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-ownership-'));
 const [VIP, INTRANET_VIP] = ['10.77.1.100', '10.77.1.110'];
 const LIST_FILES = 'ls -d /opt/lvs-agent /var/lib/lvs-agent /usr/local/lib/lvsctl 2>/dev/null || :';

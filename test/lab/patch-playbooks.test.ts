@@ -6,7 +6,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess, runOnAll } from './layout-commands.ts';
 
 const MACHINES = ['lb1', 'lb2', 'web1', 'web2'] as const;
-const lab = labForTests({ fresh: true, machines: MACHINES });
+const lab = labForTests({ machines: MACHINES });
 
 /**
  * As with Debian's kernel, the upgrade of the meta package needs a package with a new name. The lab always boots the same

@@ -7,7 +7,7 @@ import { hidePatroniApi, startPatroni } from './databases/patroni.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, hasDatabases: true });
+const lab = labForTests({ hasDatabases: true });
 const { cli, expectExit, write, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const PATRONICTL = 'patronictl -c /etc/patroni/config.yml';
 

@@ -9,7 +9,7 @@ import { apply, findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './
 import { labForTests } from './lab-for-tests.ts';
 import { expectHealthyUnderLoad } from './layout-commands.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const TOPOLOGY = topologyPath('per-director');
 const VIP = '10.77.1.100';
 

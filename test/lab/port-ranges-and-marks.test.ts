@@ -24,7 +24,7 @@ import {
 } from './layout-commands.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
-const lab = labForTests({ fresh: true, machines: [...DIRECTORS, ...WEBS] });
+const lab = labForTests({ machines: [...DIRECTORS, ...WEBS] });
 const VIP = '10.77.1.100';
 const BALANCED = { web1: 2, web2: 2 };
 

@@ -6,7 +6,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { requireSuccess, runOnAll, WEBS } from './layout-commands.ts';
 import { buildUdpEchoScript } from './scheduler-setup.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const PORT = 9000;
 const TOPOLOGY = situationPath('protocols');
 const VIPS = { dr: '10.77.1.100', nat: '10.77.1.101', tun: '10.77.1.102' };

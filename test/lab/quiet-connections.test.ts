@@ -9,7 +9,7 @@ import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIPS = { dr: '10.77.1.100', nat: '10.77.1.101' };
 const CONNECTIONS = 300;
 /** With one request every 6 s, nine responses take 48 s and fewer than 50 packets. The IPVS timeout is 30 s. */

@@ -24,7 +24,7 @@ import {
 } from './operator/cluster-model.ts';
 import { type PlannedAction, planActions } from './operator/plan-actions.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const ACTIONS = await planActions(12, inject('seed'));
 const REQUEST_TIMEOUT_MS = 5_000;
 /** A killed run holds the cluster lock until its shells on the directors have ended. */

@@ -3,15 +3,15 @@
  * except that nginx plays the Kubernetes API server, socat plays the QUIC, mail and syslog servers, and a small program
  * plays the cloud provider.
  */
+// @module-tag manual
+// @module-tag dig
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { run } from '../../vm-lab/exec.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { buildClientPrefix } from '../../vm-lab/namespace.ts';
-import { SILENT_PROGRESS } from '../../vm-lab/progress.ts';
 import { startLongLivedConnections, startRequests } from '../../vm-lab/traffic.ts';
 import { eventually } from '../wait.ts';
 import { installFile, sendRequests, sh } from './cluster-commands.ts';
@@ -508,7 +508,6 @@ describe('dns', () => {
   const ask = async () => `${await askBy('+notcp')} ${await askBy('+tcp')}`;
 
   it('answers from Unbound over UDP and TCP', LONG, async () => {
-    await ensureHostPackages(SILENT_PROGRESS, { dig: 'bind9-dnsutils' });
     for (const host of ['web1', 'web2']) {
       const zone = `local-zone: "." static\n  local-data: 'example.com. TXT "${host}"'`;
       const own = toLabAddresses(recipe.settings).replace('.21', `.2${host.at(-1)}`);

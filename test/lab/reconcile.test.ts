@@ -2,6 +2,7 @@
  * Tests reconciliation of the kernel's IPVS table: external changes are reverted, and configuration changes keep
  * connections.
  */
+// @module-tag alone
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

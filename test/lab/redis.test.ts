@@ -12,7 +12,7 @@ import { findVipOwners, sh } from './cluster-commands.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, hasDatabases: true });
+const lab = labForTests({ hasDatabases: true });
 const { cli, expectExit, write, deploy, install, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const [OURS, PROXY] = [6379, 6380];
 /** The time from a check result to the change of the table, on an emulated director. */

@@ -9,7 +9,7 @@ import { findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const URL = 'http://10.77.1.100/';
 const DIRECTORS = ['lb1', 'lb2'] as const;
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-reflecting-'));

@@ -2,6 +2,7 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
+import { signalProcess } from '../signal-process.ts';
 import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
@@ -10,7 +11,7 @@ import { startLvsctl } from './lvsctl-process.ts';
 import { waitForEndOfHandOver } from './repeated-verification.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const [VIP, TOPOLOGY, KEY] = ['10.77.1.100', topologyPath('dr'), '/var/lib/lvs-agent/exchange.key'];
 const URL = `http://${VIP}/`;
 
@@ -80,7 +81,7 @@ exec /usr/bin/mv "$@"`;
         (names) => names.includes('reached'),
         30_000,
       );
-      process.kill(running.pid, 'SIGKILL');
+      signalProcess(running.pid, 'SIGKILL');
       await running.ended;
       await sh(lab(), director, 'rm /usr/local/bin/mv /run/reached');
       const interrupted = (await readKeys()).join('\n');

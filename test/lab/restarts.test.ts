@@ -10,7 +10,7 @@ import { HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const { cli, deploy, expectExit, printEventsOnFailure } = setUpCluster(lab);
 const DIRECTORS = ['lb1', 'lb2'];
 const URL = `http://${VIP}/`;

@@ -11,7 +11,7 @@ import { createCommands, LONG, WAIT } from './resync/commands.ts';
 import { openIdleConnections, readState, URLS, waitUntilReady } from './resync/steps.ts';
 
 describe('a third director', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const { run: lvsctl, waitForMaster } = createCommands(lab, 'resync/three-directors');
 
   it('copies tunnelled connections and SCTP associations from the MASTER only', LONG, async () => {
@@ -42,7 +42,7 @@ describe('a third director', () => {
 });
 
 describe('a director that starts in isolation', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const { run: lvsctl, waitForMaster } = createCommands(lab, 'resync/dr-and-nat');
 
   it('leaves the role to a keepalived with a lower priority, and takes over when that stops', LONG, async () => {

@@ -13,7 +13,7 @@ import { buildUdpEchoScript } from './scheduler-setup.ts';
 const NONE_LOST = { dr: 0, nat: 0 };
 
 describe('every kind of entry', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const { run, waitForMaster } = createCommands(lab, 'resync/every-kind');
   const urls = { ...URLS, ipv6: 'http://[fd77:1::140]/' };
   const clients = CLIENT_SOURCES.slice(-6);
@@ -86,7 +86,7 @@ describe('every kind of entry', () => {
 });
 
 describe('a director that returns', () => {
-  const lab = labForTests({ fresh: true, directorMemoryMib: 512 });
+  const lab = labForTests({ directorMemoryMib: 512 });
   const { run, applyChanged, waitForMaster } = createCommands(lab, 'resync/dr-and-nat');
   const isolate = (director) => Promise.all(['front', 'back'].map((network) => cutLink(lab(), director, network)));
   const readMac = (director, device) => sh(lab(), director, `cat /sys/class/net/${device}/address`);
@@ -248,7 +248,7 @@ describe('a director that returns', () => {
 });
 
 describe('a MASTER that has inherited connections', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const { run, applyChanged } = createCommands(lab, 'resync/dr-and-nat');
 
   it('hands over the idle ones that its successor lacks', LONG, async () => {
@@ -268,7 +268,7 @@ describe('a MASTER that has inherited connections', () => {
 });
 
 describe('the resync', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const { run, applyChanged } = createCommands(lab, 'resync/dr-and-nat');
   const readResync = async () => (await readState(lab(), 'lb2'))?.resync?.[0];
 

@@ -8,7 +8,7 @@ import { requireSuccess, runOnAll, withEdited } from './layout-commands.ts';
 import { DIRECTORS, openConnections, readNextHops, URL, VIP, waitForNextHops, waitForSync } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ scaleOut: true, profile: 'hostile', fresh: true });
+const lab = labForTests({ scaleOut: true, profile: 'hostile' });
 
 const PASSWORD = "it's $ecret #1";
 const CONFIG = '/etc/bird/bird.conf';

@@ -10,7 +10,7 @@ import { requireSuccess, runOnAll, withEdited } from './layout-commands.ts';
 import { DIRECTORS, openConnections, readNextHops, URL, VIP, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ scaleOut: true, fresh: true });
+const lab = labForTests({ scaleOut: true });
 
 const needsTwo = (text) => text.replace(`[${VIP}]`, `[${VIP}], min_directors: 2`);
 const withoutLb1 = (text) => text.replace(/^ +lb1:.*\n/m, '');

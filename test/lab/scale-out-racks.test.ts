@@ -13,7 +13,7 @@ import { requireSuccess, runOnAll, withEdited } from './layout-commands.ts';
 import { openConnections, URL, VIP } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ scaleOut: true, fresh: true });
+const lab = labForTests({ scaleOut: true });
 const RACKS = { web2: { end: 22, asn: 64_601, directors: [1, 2] }, web3: { end: 23, asn: 64_602, directors: [3] } };
 const [RACK_A, RACK_B, SPINE] = ['10.77.1.22', '10.77.1.23', '10.77.1.254'];
 

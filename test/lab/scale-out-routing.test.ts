@@ -8,7 +8,7 @@ import { requireSuccess, withEdited } from './layout-commands.ts';
 import { DIRECTORS, openConnections, URL, VIP, waitForNextHops } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ scaleOut: true, fresh: true });
+const lab = labForTests({ scaleOut: true });
 
 const VIP6 = 'fd77:9::100';
 const SESSIONS = ['--asn', '64513', '--peer', '10.77.1.254=64512', '--peer', 'fd77:1::254=64512'];

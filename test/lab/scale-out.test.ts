@@ -22,7 +22,7 @@ import {
 } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ scaleOut: true, fresh: true });
+const lab = labForTests({ scaleOut: true });
 
 const VIP6 = 'fd77:9::100';
 const WEBS = ['web1', 'web2', 'web3'];

@@ -13,7 +13,7 @@ import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { buildNextVersion } from './next-version.ts';
 
-const lab = labForTests({ machines: ['lb1'], fresh: true });
+const lab = labForTests({ machines: ['lb1'] });
 const VIP = '10.77.1.100';
 const ROOT = { user: 'root' };
 const UNCONFINED = { user: 'root', unconfined: true } as const;

@@ -1,11 +1,12 @@
 /** Tests a director and a realserver on Debian 13, with SELinux enforcing Debian's policy. */
+// @module-tag alone
 import { describe, expect, it } from 'vitest';
 import { sh, situationPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 import { expectAllModesToServe, expectEmptyPlan, listTraces, STOCK_TIMEOUT_MS, succeed } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'web1'] as const;
-const lab = labForTests({ fresh: true, backend: 'qemu', selinux: true, machines: MACHINES });
+const lab = labForTests({ backend: 'qemu', selinux: true, machines: MACHINES });
 const TOPOLOGY = situationPath('stock/one-director');
 
 const readPolicy = () => Promise.all(MACHINES.map((machine) => sh(lab(), machine, 'getenforce; getsebool -a')));

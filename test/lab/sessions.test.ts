@@ -35,7 +35,7 @@ const NONE_LOST = { ended: 0, hung: 0 };
 const ALL_KEPT = { planned: NONE_LOST, 'power loss': NONE_LOST };
 
 function setUp(options = {}) {
-  const lab = labForTests({ fresh: true, ...options });
+  const lab = labForTests(options);
   const site = {};
   beforeAll(async () => {
     await startServers(lab());

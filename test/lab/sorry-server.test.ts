@@ -9,8 +9,7 @@ import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sendRequests, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-/** Needs a fresh lab: the sorry server replaces a realserver only after the connections of other tests have expired. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 /** Checks run every second. The rest is a margin for a busy machine. */

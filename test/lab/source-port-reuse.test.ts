@@ -7,7 +7,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { DIRECTORS, listAgentRules, requireSuccess } from './layout-commands.ts';
 import { expectVerifiedUnderLoad } from './repeated-verification.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const TOPOLOGY = situationPath('data-path/dr-and-source-nat');
 const VIPS = { dr: '10.77.1.140', nat: '10.77.1.141', sourceNat: '10.77.1.142' };
 

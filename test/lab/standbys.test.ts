@@ -7,7 +7,7 @@ import { sendRequests, sh } from './cluster-commands.ts';
 import { HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true, scaleOut: true });
+const lab = labForTests({ scaleOut: true });
 const { cli, expectExit, deploy, readStatus, printEventsOnFailure } = setUpCluster(lab);
 const [NORMAL, STANDBYS, ALL] = [
   ['web1', 'web2'],

@@ -1,4 +1,5 @@
 /** Runs Debian's Docker and Podman with their default settings as realservers, on Debian 13's own kernel. */
+// @module-tag alone
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../wait.ts';
 import { sh, situationPath } from './cluster-commands.ts';
@@ -7,7 +8,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { expectEmptyPlan, FAR_CLIENT, STOCK_TIMEOUT_MS, STOCK_URLS, succeed, writeVariant } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'web1', 'web2'] as const;
-const lab = labForTests({ fresh: true, backend: 'qemu', machines: MACHINES });
+const lab = labForTests({ backend: 'qemu', machines: MACHINES });
 const TOPOLOGY = situationPath('stock/containers');
 const URLS = [STOCK_URLS.dr, STOCK_URLS.nat];
 

@@ -1,4 +1,5 @@
 /** Follows the advice of `firewall: check` on Debian 13's own kernel. lb1 runs firewalld, and lb2 runs ufw. */
+// @module-tag alone
 import { beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { eventually } from '../wait.ts';
@@ -15,7 +16,7 @@ import {
 } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'lb2', 'web1'] as const;
-const lab = labForTests({ fresh: true, backend: 'qemu', profile: 'stock', machines: MACHINES });
+const lab = labForTests({ backend: 'qemu', profile: 'stock', machines: MACHINES });
 const TOPOLOGY = situationPath('stock/dual-stack');
 const URLS = [...Object.values(STOCK_URLS), 'http://[fd77:1::100]/'];
 

@@ -1,4 +1,5 @@
 /** Tests two directors on Debian 13's own kernel, with firewalld and NetworkManager in their default settings. */
+// @module-tag alone
 import { beforeAll, describe, expect, it } from 'vitest';
 import { reboot } from '../../vm-lab/faults.ts';
 import { startLongLivedConnections } from '../../vm-lab/traffic.ts';
@@ -18,7 +19,7 @@ import {
 } from './stock-cluster.ts';
 
 const MACHINES = ['lb1', 'lb2', 'web1'] as const;
-const lab = labForTests({ fresh: true, backend: 'qemu', profile: 'stock', machines: MACHINES });
+const lab = labForTests({ backend: 'qemu', profile: 'stock', machines: MACHINES });
 const TOPOLOGY = situationPath('stock/all-modes');
 const CONNECTIONS = 5;
 

@@ -14,7 +14,7 @@ import { countActive, openIdleConnections, waitUntilReady } from './resync/steps
 import { withoutFailedRequests } from './steady-load.ts';
 
 const MACHINES = ['lb1', 'lb2', 'web1', 'web2'] as const;
-const lab = labForTests({ fresh: true, machines: MACHINES });
+const lab = labForTests({ machines: MACHINES });
 const VIPS = { dr: '10.77.1.100', nat: '10.77.1.101', tun: '10.77.1.102' };
 const URLS = { dr: `http://${VIPS.dr}/`, nat: `http://${VIPS.nat}/`, tun: `http://${VIPS.tun}/` };
 const WAIT = { timeout: 60_000, interval: 500 };

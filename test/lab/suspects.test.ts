@@ -9,7 +9,7 @@ import { sh } from './cluster-commands.ts';
 import { front, HOSTS, LONG, setUpCluster, VIP } from './databases/steps.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const { expectExit, deploy, install, printEventsOnFailure } = setUpCluster(lab);
 const DIRECTORS = ['lb1', 'lb2'];
 const VIPS = { careful: VIP, plain: '10.77.1.101' };

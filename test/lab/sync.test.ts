@@ -1,4 +1,5 @@
 /** Tests connection sync: which connections the BACKUP can take over when the MASTER suddenly loses power. */
+// @module-tag alone
 import { beforeAll, expect, it } from 'vitest';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';
 import type { LongLivedConnection } from '../../vm-lab/load/long-lived-connection-interface.ts';
@@ -7,8 +8,7 @@ import { eventually } from '../wait.ts';
 import { apply, findVipOwners, lvsctl, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-/** Needs a fresh lab: lvsctl would wait for stale connections of clients that other tests have killed. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const CONNECTIONS = 50;

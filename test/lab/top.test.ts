@@ -2,6 +2,7 @@
  * Tests `lvsctl top` on a real cluster: changes appear within one refresh interval plus one second, and the figures
  * match the kernel's.
  */
+// @module-tag alone
 
 import { resolve } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it, onTestFailed } from 'vitest';

@@ -54,7 +54,7 @@ async function shortenFinTimeout(): Promise<void> {
   );
 }
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 
 /**
  * Counts may differ by one, because the scheduler may start at any realserver. The key `one` means that a single

@@ -1,4 +1,5 @@
 /** Tests that a change undoes itself if lvsctl or a director dies before it is confirmed. All timers are the defaults. */
+// @module-tag alone
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +48,7 @@ async function measureOutages(lab, urls, work) {
 }
 
 describe('with VRRP, in DR and NAT', () => {
-  const lab = labForTests({ fresh: true });
+  const lab = labForTests();
   const urls = Object.values(URLS);
   const text = readFileSync(situationPath('resync/dr-and-nat'), 'utf8')
     .replace(/^check_defaults.*\n/m, '')
@@ -102,7 +103,7 @@ describe('with VRRP, in DR and NAT', () => {
 });
 
 describe('with BGP', () => {
-  const lab = labForTests({ scaleOut: true, fresh: true });
+  const lab = labForTests({ scaleOut: true });
   const text = readWithDefaultTiming('bgp').replace('    mode: dr\n', '$&    fail_open: false\n');
   const [good, bad] = [writeTopology('bgp-good', text), writeTopology('bgp-bad', withTypo(text))];
   const readGenerations = (directors) =>

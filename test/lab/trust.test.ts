@@ -17,7 +17,7 @@ import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 import { startVipMonitor } from './vip-monitor.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const HOSTS = ['lb1', 'lb2', 'web1', 'web2'] as const satisfies readonly Machine[];
 const URL = 'http://10.77.1.100/';
 /** The setup takes a snapshot of all hosts and uploads the agent to both directors. */

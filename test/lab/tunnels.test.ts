@@ -12,7 +12,7 @@ import { eventually } from '../wait.ts';
 import { apply, lvsctl, sendRequests, sh, topologyPath } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.102';
 const URL = `http://${VIP}/`;
 const LBS = ['lb1', 'lb2'] as const;

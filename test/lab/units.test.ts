@@ -5,7 +5,7 @@ import { eventually } from '../wait.ts';
 import { apply, findVrrpPid, lvsctl, sendRequests, sh, topologyPath, withoutVrrpRestart } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const NAT = topologyPath('nat');
 
 beforeAll(async () => void (await apply(lab(), 'nat')));

@@ -15,7 +15,7 @@ import { findArpResponders, findVipOwners, lvsctl, sendRequests, sh, topologyPat
 import { labForTests } from './lab-for-tests.ts';
 import { expectHealthyUnderLoad } from './layout-commands.ts';
 
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const folder = mkdtempSync(join(tmpdir(), 'unmanaged-'));
 const EVEN = { web1: 6, web2: 6 };
 

@@ -27,7 +27,7 @@ import { buildNextVersion } from './next-version.ts';
 import { openConnections } from './scale-out/steps.ts';
 import { withoutFailedRequests } from './steady-load.ts';
 
-const lab = labForTests({ fresh: true, machines: ['lb1', 'lb2', 'web1', 'web2'] });
+const lab = labForTests({ machines: ['lb1', 'lb2', 'web1', 'web2'] });
 const VIP = '10.77.1.100';
 const URL = `http://${VIP}/`;
 const REQUEST_TIMEOUT_MS = 5_000;

@@ -12,8 +12,7 @@ import { eventually } from '../wait.ts';
 import { findVipOwners, lvsctl, sh } from './cluster-commands.ts';
 import { labForTests } from './lab-for-tests.ts';
 
-/** Needs a fresh lab: each apply would wait for the connections of other tests to expire. */
-const lab = labForTests({ fresh: true });
+const lab = labForTests();
 const VIP = '10.77.1.100';
 const DIRECTORS = ['lb1', 'lb2'] as const;
 /** Covers one or two timeouts at one check per second, plus a margin for a busy machine. */

@@ -2,6 +2,7 @@
  * Tests a service with a virtual MAC: what apply sets up, what clients learn through ARP, failover, and the return to
  * normal MACs.
  */
+// @module-tag alone
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -20,6 +20,7 @@ import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Address } from '../../src/model/address.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 import { startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
+import { signalGroup } from '../signal-process.ts';
 
 const RETURN_ROUTE = { rip: '10.9.0.2' as Address, via: '10.9.0.99' as Address, direct: [], hostWide: true as const };
 
@@ -98,7 +99,7 @@ it('restores SSH access within a minute after a switch to an unreachable gateway
     expect(steps[0]?.stdout).toContain('via 10.9.0.1 ');
     await Promise.all([newConnection.close(), connection.close()]);
   } finally {
-    process.kill(-(host.pid ?? 0), 'SIGKILL');
+    signalGroup(host.pid, 'SIGKILL');
     await sshd.stop();
   }
 });

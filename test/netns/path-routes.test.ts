@@ -19,6 +19,7 @@ import { storedConfig } from '../agent/stored-config-fixture.ts';
 import { agentState } from '../controller/host/facts/agent-state-fixture.ts';
 import { freshFacts } from '../controller/host/operations/host-facts-fixture.ts';
 import { messagesOf } from '../finding-messages.ts';
+import { signalProcess } from '../signal-process.ts';
 
 const { config } = storedConfig(
   readFileSync(new URL('../lab/situations/data-path/base.yaml', import.meta.url), 'utf8'),
@@ -57,7 +58,7 @@ beforeEach(async () => {
   }
 });
 afterEach(() => {
-  for (const pid of pids.values()) process.kill(Number(pid));
+  for (const pid of pids.values()) signalProcess(pid);
   pids.clear();
 });
 

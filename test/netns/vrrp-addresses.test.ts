@@ -7,11 +7,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, instance6, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
-import { withRealtimePriority } from '../realtime.ts';
 import { retryBecause } from '../retry.ts';
 import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
-import { VrrpLan } from './vrrp/lan.ts';
+import { HIGH_PRIORITY, VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
 
 let lan: VrrpLan;
@@ -116,9 +115,9 @@ describe.each([
       const restoreCommand = `ip addr add ${own}/${prefix} dev eth1${overrides}`;
       for (const text of [own, vips[1], own]) {
         const line = showAddress(`${text}`).split(/\s+/)[3];
-        // Real-time priority keeps the gap short on a loaded machine.
+        // The priority keeps the gap short on a loaded machine.
         const script = `ip addr del ${line} dev eth1; sleep 0.05; ${text === own ? restoreCommand : ':'}`;
-        lan.exec('a', ...withRealtimePriority(['sh', '-c', script]));
+        lan.exec('a', ...HIGH_PRIORITY, 'sh', '-c', script);
         await capture.next(own, Date.now());
       }
       await waitUntil('the VIPs are present', () => all.every((text) => lan.hasAddress('a', text)));

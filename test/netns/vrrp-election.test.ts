@@ -11,6 +11,7 @@ import type { Config } from '../../src/model/config/config.ts';
 import type { InstanceConfig } from '../../src/model/config/vrrp-instance.ts';
 import { address, configuration, instance, vip } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { retryBecause } from '../retry.ts';
+import { signalProcess } from '../signal-process.ts';
 import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import { VrrpLan } from './vrrp/lan.ts';
@@ -126,11 +127,11 @@ describe('two VRRP processes', () => {
     const b = await new VrrpAgent(lan, 'b', config).start().connect();
     await b.waitForState('BACKUP');
     const fromMs = (await capture.next(A, getLastAdvertMs(A))).atMs;
-    const [activePid = 0, standbyPid] = await waitUntil(
+    const [activePid, standbyPid] = await waitUntil(
       'a standby process exists',
       () => a.listProcessIds().length === 2 && a.listProcessIds(),
     );
-    process.kill(activePid, 'SIGKILL');
+    signalProcess(activePid, 'SIGKILL');
     await waitUntil('the standby process is active', () => a.listProcessIds()[0] === standbyPid);
     await waitUntil('a new standby process exists', () => a.listProcessIds().length === 2);
     await a.connect();

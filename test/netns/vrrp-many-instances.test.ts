@@ -2,6 +2,7 @@
 // @module-tag root
 
 import { afterEach, expect, it } from 'vitest';
+import { signalProcess } from '../signal-process.ts';
 import { LargePair, type PairOptions } from './vrrp/large-pair.ts';
 
 const WAIT = { timeout: 30_000, interval: 200 };
@@ -61,9 +62,9 @@ it('reads all queued advertisements after a stall of the BACKUP, and does not ta
   const [pid] = pair.listProcessIds('b');
   const countSent = () => a.instances[0].advertsSent;
   const before = countSent();
-  process.kill(pid, 'SIGSTOP');
+  signalProcess(pid, 'SIGSTOP');
   await expect.poll(countSent, WAIT).toBeGreaterThan(before + 5);
-  process.kill(pid, 'SIGCONT');
+  signalProcess(pid, 'SIGCONT');
   await expect.poll(() => b.instances.at(-1)?.lastAdvert?.at, WAIT).toBeGreaterThan(Date.now() + 1000);
   expect(pair.countTransitions()).toBe(3 * COUNT);
 });

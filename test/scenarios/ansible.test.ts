@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { createLvsctlRunner } from './lvsctl-runner.ts';
 import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
 
@@ -40,8 +39,8 @@ describe('an Ansible playbook', { tags: ['hosts'] }, () => {
 
   it.runIf(inject('soak')).each(cases)(
     '%s gives the recorded result with ansible-playbook',
+    { tags: ['ansible-playbook'] },
     async (name) => {
-      await ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
       const result = await runWithAnsible(name);
       const file = join(CASES, name, 'ansible.json');
       if (!existsSync(file)) writeFileSync(file, `${JSON.stringify(result, null, 2)}\n`);

@@ -14,6 +14,7 @@ import { loadRawio } from '../../src/agent/kernel/rawio.ts';
 import { createTcpConnector } from '../../src/agent/kernel/tcp-connector.ts';
 import type { CheckConfig } from '../../src/model/config/health-check.ts';
 import { buildSpec } from '../agent/checks/probes/probe-builders.ts';
+import { signalGroup } from '../signal-process.ts';
 
 /**
  * Runs a check once against a loopback port.
@@ -28,6 +29,9 @@ export async function runCheck(check: CheckConfig, port: number): Promise<string
   return result.ok ? 'passed' : result.error.replace(/^127\.0\.0\.1:\d+ /, '');
 }
 
+/** OpenSMTPD confines its processes to this folder. */
+const SMTPD_ROOT = '/var/lib/opensmtpd/empty';
+
 export class CheckTargetServer {
   readonly port: number;
   readonly #child: ChildProcess;
@@ -39,10 +43,21 @@ export class CheckTargetServer {
     this.#folder = folder;
     // Hide these folders: the machine's own service or a concurrent test may be using them.
     const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
-    const hide = ['/run', '/var/spool/smtpd'].map((path) => `mount -t tmpfs -o mode=711 tmpfs ${path} 2>/dev/null`);
+    const hide = ['/run', '/var/lib', '/var/spool/smtpd'].map(
+      (path) => `mount -t tmpfs -o mode=711 tmpfs ${path} 2>/dev/null`,
+    );
     this.#child = spawn(
       'unshare',
-      [...user, '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', `${hide.join('; ')}; exec ${command}`],
+      [
+        ...user,
+        '--mount',
+        '--pid',
+        '--fork',
+        '--kill-child',
+        'sh',
+        '-c',
+        `${hide.join('; ')}; mkdir -p ${SMTPD_ROOT}; exec ${command}`,
+      ],
       {
         cwd: folder,
         detached: true,
@@ -78,7 +93,7 @@ export class CheckTargetServer {
 
   /** Sends a signal to the server's process group. */
   signal(name: NodeJS.Signals): void {
-    if (this.#child.pid !== undefined) process.kill(-this.#child.pid, name);
+    signalGroup(this.#child.pid, name);
   }
 
   async stop(): Promise<void> {

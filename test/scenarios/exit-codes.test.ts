@@ -18,9 +18,7 @@ import { type OverlayHost, startOverlayHost } from './overlay-host.ts';
  * The cluster lock needs a private /run. The host shares this machine's network, so its sysctls are read-only in case
  * an apply is not refused. It also hides what lvsctl may have installed on this machine.
  */
-const SETUP = `mount -t tmpfs tmpfs "$root/run"
-mkdir "$root/run/sshd"
-mount --bind -o ro /proc/sys "$root/proc/sys"
+const SETUP = `mount --bind -o ro /proc/sys "$root/proc/sys"
 rm -rf "$root"/etc/sysctl.d/*lvsctl* "$root/usr/local/lib/lvsctl"`;
 
 let overlay: OverlayHost;

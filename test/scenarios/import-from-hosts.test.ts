@@ -42,7 +42,7 @@ describe('lvsctl import --from', { tags: ['hosts'] }, () => {
   let empty: OverlayHost;
 
   beforeAll(async () => {
-    director = await startOverlayHost({ setupScript: SETUP, unshareFlags: ['-u'] });
+    director = await startOverlayHost({ setupScript: SETUP });
     empty = await startOverlayHost({ setupScript: 'rm -f "$root/etc/keepalived/keepalived.conf"' });
     const line = (name, { sshd: { port, folder } }, knownHosts = `${folder}/known_hosts`) =>
       `${name} ansible_host=127.0.0.1 ansible_port=${port} ansible_user=root ansible_private_key_file=${folder}/id ` +

@@ -1,4 +1,5 @@
 /** Compares merged inventories with the real `ansible-inventory --list`, and reads vaults and dynamic inventories. */
+// @module-tag ansible-playbook
 // @module-tag hosts
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,13 +8,11 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readInventory } from '../../src/controller/load/load-inventory.ts';
-import { ensureHostPackages } from '../../vm-lab/host-packages.ts';
 import { expectSameAsAnsible } from '../controller/inventory/ansible-golden.ts';
 import { writeFiles } from '../controller/inventory/write-files.ts';
 import { LVSCTL } from './lvsctl-process.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'lvsctl-inventories-'));
-beforeAll(() => ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-inventory': 'ansible-core' }));
 afterAll(() => rmSync(ROOT, { recursive: true }));
 
 const run = (cwd: string, program: string, args: readonly string[], env: Record<string, string> = {}) =>

@@ -63,7 +63,7 @@ export function startBuiltLvsctl(args: readonly string[], env: Readonly<Record<s
       listener();
     });
   return {
-    pid: child.pid ?? 0,
+    pid: child.pid,
     waitForStderr: (pattern) => waitFor(pattern, () => texts.stderr),
     waitForOutput: (pattern) => waitFor(pattern, () => texts.stdout + texts.stderr),
     ended,

@@ -1,6 +1,6 @@
 /** A bridge in its own network namespace, which connects the test hosts of one cluster. */
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 
 export interface NetworkSwitch {
   /** The path of the switch's network namespace. */
@@ -10,17 +10,15 @@ export interface NetworkSwitch {
   stop(): void;
 }
 
-/** `cat` keeps the namespace alive, and ends when the test process does. */
-const SCRIPT = 'ip link add switch type bridge && ip link set switch up && echo ready && exec cat';
-
 export function getPortName(address: string): string {
   return `port${address.split('.').at(-1)}`;
 }
 
-export async function startNetworkSwitch(): Promise<NetworkSwitch> {
-  const holder = spawn('unshare', ['--net', 'sh', '-c', SCRIPT], { stdio: ['pipe', 'pipe', 'inherit'] });
-  await once(holder.stdout, 'data', { signal: AbortSignal.timeout(60_000) });
-  const namespace = `/proc/${holder.pid}/ns/net`;
+export function startNetworkSwitch(): NetworkSwitch {
+  const name = `switch-${randomUUID()}`;
+  execFileSync('ip', ['netns', 'add', name]);
+  execFileSync('ip', ['-n', name, 'link', 'add', 'switch', 'up', 'type', 'bridge']);
+  const namespace = `/run/netns/${name}`;
   return {
     namespace,
     isolate(addresses, isIsolated) {
@@ -29,6 +27,6 @@ export async function startNetworkSwitch(): Promise<NetworkSwitch> {
         execFileSync('nsenter', [`--net=${namespace}`, 'ip', 'link', 'set', port, ...setting]);
       }
     },
-    stop: () => void holder.stdin.end(),
+    stop: () => void execFileSync('ip', ['netns', 'delete', name]),
   };
 }

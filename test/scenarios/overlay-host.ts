@@ -1,7 +1,7 @@
 /**
- * A test host on which files can be changed safely: an sshd in its own mount namespace, whose root is an overlay of
+ * A test host that can be changed safely: an sshd with its own processes and its own /run, whose root is an overlay of
  * this machine's root. All writes go to the upper layer, which therefore lists the changes. The home directory is
- * empty, and the host always identifies itself as Debian 12.
+ * empty, and the host always identifies itself as Debian 12. It shares /tmp and the network with the test.
  */
 import {
   lstatSync,
@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
+import { untilCallerEnds, WITH_OWN_PROC } from '../sandbox/sandbox.ts';
 
 export interface OverlayHost {
   readonly sshd: Sshd;
@@ -26,7 +27,9 @@ export interface OverlayHost {
 
 const MOUNT_SCRIPT = `set -e
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"
-for name in proc sys dev tmp run; do mount --rbind "/$name" "$1/root/$name"; done
+for name in proc sys dev tmp; do mount --rbind "/$name" "$1/root/$name"; done
+mount -t tmpfs -o mode=755 none "$1/root/run"
+mkdir "$1/root/run/sshd"
 mount --bind "$1/home" "$1/root/root"
 for name in debian_version os-release; do mount --bind "$1/$name" "$1/root/etc/$name"; done
 folder=$1 root=$1/root more=$2
@@ -37,36 +40,17 @@ exec chroot "$root" "$@"`;
 export interface OverlayOptions {
   /** Shell commands to run before sshd starts. `$folder` is the host's temporary folder and `$root` its future root. */
   readonly setupScript?: string;
-  /** Flags of unshare(1) for additional namespaces. */
-  readonly unshareFlags?: readonly string[];
   /** Lines for sshd_config. */
   readonly config?: readonly string[];
 }
 
-export async function startOverlayHost({
-  setupScript = '',
-  unshareFlags = [],
-  config = [],
-}: OverlayOptions = {}): Promise<OverlayHost> {
+export async function startOverlayHost({ setupScript = '', config = [] }: OverlayOptions = {}): Promise<OverlayHost> {
   const folder = mkdtempSync(join(tmpdir(), 'lvsctl-overlay-'));
   for (const name of ['upper', 'work', 'root', 'home']) mkdirSync(join(folder, name));
   writeFileSync(join(folder, 'debian_version'), '12.5\n');
   writeFileSync(join(folder, 'os-release'), 'ID=debian\nNAME="Debian GNU/Linux"\nVERSION_ID="12"\n');
-  // --pdeathsig kills the host when the test process dies. Its mounts then disappear with the namespace.
-  const wrap = [
-    'setpriv',
-    '--pdeathsig',
-    'KILL',
-    'unshare',
-    '-m',
-    ...unshareFlags,
-    'sh',
-    '-c',
-    MOUNT_SCRIPT,
-    'sh',
-    folder,
-    setupScript,
-  ];
+  const namespaces = ['--mount', '--uts', '--pid', '--fork', '--kill-child', WITH_OWN_PROC];
+  const wrap = untilCallerEnds(['unshare', ...namespaces, 'sh', '-c', MOUNT_SCRIPT, 'sh', folder, setupScript]);
   const sshd = await startSshd({ wrap, config });
   return {
     sshd,

@@ -22,6 +22,7 @@ import { createConnect } from '../../src/controller/transport/ssh/connect.ts';
 import type { Connection, ResolvedHost } from '../../src/controller/transport/ssh/connection.ts';
 import { ConnectionFailure } from '../../src/controller/transport/ssh/connection-failure.ts';
 import { freePort, keygen, type Sshd, startSshd } from '../controller/transport/ssh/sshd-fixture.ts';
+import { signalProcess } from '../signal-process.ts';
 
 let sshd: Sshd;
 let folder: string;
@@ -316,7 +317,7 @@ describe('authentication', () => {
       const named = { ...withAgent, identitiesOnly: true };
       expect((await expectConnectFailure({ ...named, identities: [join(folder, 'extra')] })).code).toBe(7);
     } finally {
-      process.kill(pid);
+      signalProcess(pid);
     }
   });
 });
@@ -357,7 +358,7 @@ describe('proxies and jump hosts', () => {
             { name: 'first', text: ':' },
             { name: 'second', text: 'sleep 30' },
           ],
-          { onStep: () => process.kill(Number(readFileSync(mark, 'utf8')), 'SIGKILL') },
+          { onStep: () => signalProcess(readFileSync(mark, 'utf8'), 'SIGKILL') },
         ),
       );
       const failure = await work;

@@ -37,7 +37,7 @@ export class SystemdCluster {
   }
 
   static async start(): Promise<SystemdCluster> {
-    const network = await startNetworkSwitch();
+    const network = startNetworkSwitch();
     const hosts = Object.entries(ADDRESSES).map(async ([name, address]): Promise<Host> => {
       const overlay = await startSystemdHost(address, network);
       return { name, overlay, proxy: await startSshProxy(overlay.sshd) };

@@ -1,5 +1,5 @@
 /**
- * A test host for `lvsctl apply` that needs no virtual machine. It has its own files (overlay-host.ts), processes and
+ * A test host for `lvsctl apply` that needs no virtual machine. It has its own files and processes (overlay-host.ts), its own
  * network, and a fake systemctl that starts units. The installed agent really runs, but without ip_vs it cannot have
  * virtual services.
  */
@@ -13,14 +13,8 @@ const SYSTEMCTL = resolve(import.meta.dirname, 'systemctl');
 /** sshd listens on this machine's loopback, so each session must enter the host's network namespace. */
 const FORCE_COMMAND = 'ForceCommand exec nsenter --net=/run/network /bin/sh -c "$SSH_ORIGINAL_COMMAND"';
 
-/**
- * unshare(1) finds the new network namespace through /proc, so /proc must belong to the host's PID namespace. The last
- * line fails if any other network namespace was bound.
- */
-const buildSetupScript = (address: string): string => `mount -t proc proc /proc
-mount --bind /proc "$root/proc"
-mount -t tmpfs -o mode=755 none "$root/run"
-mkdir -p "$root/run/sshd" "$root/run/systemd/system" "$root/run/systemd/units"
+/** The last line fails if any other network namespace was bound. */
+const buildSetupScript = (address: string): string => `mkdir -p "$root/run/systemd/system" "$root/run/systemd/units"
 mount --bind ${SYSTEMCTL} "$root/usr/bin/systemctl"
 : >"$root/run/network"
 unshare --net="$root/run/network" ip -batch - <<LINES
@@ -32,9 +26,8 @@ addr add ${address}/24 dev eth1
 LINES
 nsenter --net="$root/run/network" ip link show eth1 >/dev/null`;
 
-/** The switch's namespace is opened first, because the host's own /proc does not show it. */
-const buildPluggedScript = (address: string, { namespace }: NetworkSwitch): string => `exec 9<${namespace}
-${buildSetupScript(address)}
+const buildPluggedScript = (address: string, { namespace }: NetworkSwitch): string => `${buildSetupScript(address)}
+exec 9<${namespace}
 nsenter --net="$root/run/network" ip link set cable netns /proc/self/fd/9 name ${getPortName(address)}
 nsenter --net=/proc/self/fd/9 ip link set ${getPortName(address)} master switch up
 exec 9<&-`;
@@ -47,7 +40,6 @@ export function startSystemdHost(address: string, network?: NetworkSwitch): Prom
   const config = [FORCE_COMMAND, 'Subsystem sftp /usr/lib/openssh/sftp-server'];
   return startOverlayHost({
     setupScript: network === undefined ? buildSetupScript(address) : buildPluggedScript(address, network),
-    unshareFlags: ['--pid', '--fork', '--kill-child'],
     config,
   });
 }

@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it } from 'vitest';
 import { instanceReport } from '../agent/instance-report-fixture.ts';
 import { webTopology } from '../agent/stored-config-fixture.ts';
+import { signalProcess } from '../signal-process.ts';
 import { ROOT } from './lvsctl-runner.ts';
 import { SshDirector, writeClusterFiles } from './ssh-director.ts';
 import { Terminal } from './terminal.ts';
@@ -169,7 +170,7 @@ describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
     await expectTerminalRestored(130);
     await terminal.run('clear');
     await start();
-    for (const pid of await listChildPids(await terminal.shellPid())) process.kill(pid, 'SIGTERM');
+    for (const pid of await listChildPids(await terminal.shellPid())) signalProcess(pid, 'SIGTERM');
     await expectTerminalRestored(0);
     await terminal.run('clear');
     await start();

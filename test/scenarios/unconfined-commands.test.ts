@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createProgramRunner, type Program } from '../../src/agent/runtime/script-runner.ts';
 import { toShellCommand } from '../../src/model/config/shell-command.ts';
+import { signalGroup } from '../signal-process.ts';
 
 const helper = join(import.meta.dirname, '../../dist/native', process.arch, 'lvs-run');
 let folder: string;
@@ -54,7 +55,7 @@ describe('an unconfined command', { tags: ['root'] }, () => {
   it('can start a daemon that keeps writing to its output after the service has stopped', async () => {
     const daemon = `for i in $(seq 600); do echo $i && touch ${folder}/beat; sleep 0.05; done`;
     const { problem, hint, output } = await run(`${daemon} & echo pid $$`);
-    onTestFinished(() => void process.kill(-Number(/pid (\d+)/.exec(output)?.[1])));
+    onTestFinished(() => void signalGroup(/pid (\d+)/.exec(output)?.[1]));
     expect([problem, hint]).toEqual([undefined, undefined]);
     await stopListener();
     for (const _round of [1, 2]) {

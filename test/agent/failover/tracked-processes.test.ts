@@ -9,6 +9,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { TrackedProcesses } from '../../../src/agent/failover/tracked-processes.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import * as processTable from '../../../src/agent/kernel/process-table.ts';
+import { signalProcess } from '../../signal-process.ts';
 
 /** The kernel takes the name of a process from the link. */
 const NAME = `t) (${process.pid}`;
@@ -79,7 +80,7 @@ it('does not count a zombie', async () => {
   const parent = await start('/bin/sh', ['-c', '"$0" 100 & echo $!; exec sleep 100', PROGRAM]);
   const pid = Number(await once(parent.stdout, 'data'));
   const { expectStates } = track({});
-  await expectStates('up').finally(() => process.kill(pid, 'SIGKILL'));
+  await expectStates('up').finally(() => signalProcess(pid, 'SIGKILL'));
   await expectStates('down');
   expect(readFileSync(`/proc/${pid}/stat`, 'utf8')).toContain(`(${NAME}) Z`);
 });

@@ -6,12 +6,10 @@
 import { resolve } from 'node:path';
 import { execa } from 'execa';
 import { run, runScript } from '../../../vm-lab/exec.ts';
-import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { MACHINES } from '../../../vm-lab/hosts-and-addresses.ts';
 import { getLabPaths } from '../../../vm-lab/lab-paths.ts';
 import { startLab, stopLab } from '../../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../../vm-lab/open-running-lab.ts';
-import { PRINTED_PROGRESS } from '../../../vm-lab/progress.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { median } from '../statistics.ts';
 import { buildThisTree } from '../subject.ts';
@@ -25,7 +23,6 @@ Compares plan and apply of an unchanged topology with bare ssh and with Ansible.
 const GOALS = { ssh: 1.2, ansible: 15 };
 
 /** The play needs this collection, which the package ansible-core lacks. */
-const POSIX_COLLECTION = '/usr/lib/python3/dist-packages/ansible_collections/ansible/posix';
 
 /** dr.yaml plus web3, so that all five machines take part, as in the Ansible play. */
 const TOPOLOGY = resolve(import.meta.dirname, 'five-hosts.yaml');
@@ -95,8 +92,6 @@ function printLine(label: string, ms: number, note = ''): void {
 export async function benchApply(args: readonly string[]): Promise<void> {
   const { numbers } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const paths = getLabPaths('bench');
-  const packages = numbers.ansible === 0 ? {} : { [POSIX_COLLECTION]: 'ansible' };
-  await ensureHostPackages(PRINTED_PROGRESS, packages);
   await buildThisTree();
   await stopLab(paths);
   await startLab(paths, { profile: 'default' });

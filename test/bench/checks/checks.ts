@@ -5,9 +5,8 @@
 
 import { resolve } from 'node:path';
 import { execa } from 'execa';
-import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
+import { WITH_OWN_PROC } from '../../sandbox/sandbox.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
 import { buildThisTree } from '../subject.ts';
@@ -31,7 +30,6 @@ high rate on one local core, shared with the VRRP process (requires root). Takes
 
 export async function benchChecks(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  await ensureHostPackages(SILENT_PROGRESS);
   await buildThisTree();
   const timeoutMs = numbers.minutes * 60_000;
   const rounds = await compareWithKeepalived(numbers, timeoutMs);
@@ -60,7 +58,7 @@ async function compareWithKeepalived(
 
 async function measureSingleCoreRate({ rate, seconds }: Numbers, timeout: number): Promise<RateRound> {
   const program = [process.execPath, resolve(import.meta.dirname, 'rate-program.ts'), String(rate), String(seconds)];
-  const namespace = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  const namespace = ['--net', '--pid', '--fork', '--kill-child', '--mount', WITH_OWN_PROC];
   const { all } = await execa('unshare', [...namespace, ...program], { all: true, reject: false, timeout });
   const line = /^RESULT (.*)$/m.exec(all)?.[1];
   if (line === undefined) throw new Error(`the single-core measurement printed no result:\n${all}`);

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AGENT_NODE_OPTIONS, VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
-import { withRealtimePriority } from '../../realtime.ts';
+import { withRealtimePriority } from '../../realtime/priority.ts';
 import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 
 const DIST = getSubjectPath('dist');

@@ -5,7 +5,6 @@
  */
 
 import { resolve } from 'node:path';
-import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
 import { PRINTED_PROGRESS } from '../../../vm-lab/progress.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
@@ -39,7 +38,6 @@ interface Row {
 
 export async function benchFleet(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
-  await ensureHostPackages(PRINTED_PROGRESS, { 'ansible-playbook': 'ansible-core' });
   await buildThisTree();
   const peer = Math.min(numbers.peer, numbers.hosts);
   const sizes = new Set([...[10, 3, 1].map((share) => Math.ceil(numbers.hosts / share)), peer]);

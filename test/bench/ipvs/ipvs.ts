@@ -4,8 +4,6 @@
  */
 
 import { resolve } from 'node:path';
-import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { runInUml } from '../../lab/uml/boot.ts';
 import { formatGoal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
@@ -31,7 +29,6 @@ no changes. Then measures one big service, and the director's two processes. Tak
 export async function benchIpvs(args: readonly string[]): Promise<void> {
   const { numbers, json } = parseOptionsOrExit(args, DEFAULTS, USAGE);
   const { rounds, services, realservers, big, seconds, minutes } = numbers;
-  await ensureHostPackages(SILENT_PROGRESS);
   await buildThisTree();
   const programArgs = [rounds, services, realservers, big, seconds].map(String);
   const program = resolve(import.meta.dirname, 'ipvs-program.ts');

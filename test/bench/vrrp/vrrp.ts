@@ -1,7 +1,5 @@
 /** Compares how the cost of VRRP grows with the number of instances in lvsctl and in keepalived. */
 
-import { ensureHostPackages } from '../../../vm-lab/host-packages.ts';
-import { SILENT_PROGRESS } from '../../../vm-lab/progress.ts';
 import { LargePair } from '../../netns/vrrp/large-pair.ts';
 import { formatGoal, type Goal } from '../goal.ts';
 import { parseOptionsOrExit } from '../options.ts';
@@ -54,7 +52,6 @@ export async function benchVrrp(args: readonly string[]): Promise<void> {
     console.error(USAGE);
     process.exit(5);
   }
-  await ensureHostPackages(SILENT_PROGRESS);
   await buildThisTree();
   const results: PairResult[] = [];
   for (const instances of [...SIZES.filter((size) => size < numbers.instances), numbers.instances]) {

@@ -1,6 +1,7 @@
-/** Runs whole playbooks without SSH. Every host is simulated by a local sh process. */
+/** Runs whole playbooks without SSH. Every host is simulated by a local sh process, with a state folder of its own. */
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createLocalFileFinder, DISK_FILES } from '../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../src/controller/playbook/parse/parse-playbook.ts';
 import type { FileReader } from '../../../src/controller/playbook/parse/source-file.ts';
@@ -16,6 +17,7 @@ import type { Connection, HostConnection } from '../../../src/controller/transpo
 import { formatProblem } from '../../../src/model/config/validation-problem.ts';
 
 const NONCE = '0'.repeat(32);
+const STATE = join(tmpdir(), `lvsctl-hosts-${process.pid}`);
 
 /** @param roundTrips receives one entry for each round trip */
 export function localConnection(host: HostConnection, roundTrips: string[]): Connection {
@@ -37,7 +39,7 @@ export function localConnection(host: HostConnection, roundTrips: string[]): Con
       };
       child.stdout.on('data', take('stdout'));
       child.stderr.on('data', take('stderr'));
-      child.stdin.end(PRELUDE + renderScript(all, NONCE));
+      child.stdin.end(PRELUDE + renderScript(all, NONCE).replaceAll('/var/lib/lvsctl', join(STATE, host.name)));
       await new Promise((resolve) => child.once('close', resolve));
       const results = transcript.result().steps.slice(all.length - steps.length);
       return { steps: results, failed: results.find(({ exitCode }) => exitCode !== 0) ?? null };

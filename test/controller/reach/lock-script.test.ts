@@ -50,7 +50,7 @@ async function startHolder(): Promise<{
   const child = spawn('sh', ['-c', 'sh -c "$0"; :', inner], { stdio: ['pipe', 'pipe', 'inherit'] });
   started.push(child);
   const [printed] = await once(child.stdout, 'data');
-  return { sshd: child.pid ?? 0, shell: Number(String(printed)), ended: once(child, 'exit') };
+  return { sshd: child.pid, shell: Number(String(printed)), ended: once(child, 'exit') };
 }
 
 const isAlive = (pid: number) =>

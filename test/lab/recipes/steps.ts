@@ -19,7 +19,7 @@ const REQUESTS = 9;
 const RECOVERY_MS = 60_000;
 
 export function setUpRecipe(template, labOptions) {
-  const lab = labForTests({ fresh: true, ...labOptions });
+  const lab = labForTests(labOptions);
   const section = read('docs/recipes.md')
     .split('\n## ')
     .find((text) => text.startsWith(`${template}\n`));

@@ -8,6 +8,7 @@ import { firewallFact } from '../../../src/controller/host/facts/firewall.ts';
 import { firewallSupportFact } from '../../../src/controller/host/facts/firewall-support.ts';
 import { routingFact } from '../../../src/controller/host/facts/route-lookup.ts';
 import { freshFacts } from '../../controller/host/operations/host-facts-fixture.ts';
+import { WITH_OWN_PROC } from '../../sandbox/sandbox.ts';
 import { unpackFromSuite, unpackPackages } from '../../unpack-packages.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
@@ -92,7 +93,7 @@ export async function startFirewalledDirector({ hasFirewalld2 = false } = {}) {
   const env = { PATH: '/usr/sbin:/usr/bin', LC_ALL: 'C.UTF-8', PYTHONPYCACHEPREFIX: `${packages}/python-cache` };
   // With an inherited PYTHONDONTWRITEBYTECODE, each firewall-cmd would compile all its modules again.
   const run = execa({ env, extendEnv: false });
-  const flags = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  const flags = ['--net', '--mount', '--pid', '--fork', '--kill-child', WITH_OWN_PROC];
   const holder = run('unshare', [...flags, 'sh', '-euc', SETUP_SCRIPT, 'sh', packages, newer], { reject: false });
   const ready = new Promise((resolve) => holder.stdout.once('data', () => resolve(null)));
   const failure = await Promise.race([ready, holder]);

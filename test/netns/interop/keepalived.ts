@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { signalProcess } from '../../signal-process.ts';
 import { waitUntil } from '../../wait.ts';
 import { getAdvertSource, getHostAddress, type RouterConf, type RouterFactory } from './router.ts';
 
@@ -32,7 +33,7 @@ export const createKeepalivedRouter: RouterFactory = (lan, host, conf) => {
       const parent = child;
       const ended = new Promise<void>((done) => parent?.on('exit', () => done()));
       parent?.kill('SIGSTOP');
-      process.kill(Number(readFileSync(file('vrrp.pid'), 'utf8')), 'SIGKILL');
+      signalProcess(readFileSync(file('vrrp.pid'), 'utf8'), 'SIGKILL');
       parent?.kill('SIGKILL');
       await ended;
     },

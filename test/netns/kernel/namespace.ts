@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { execa } from 'execa';
+import { WITH_OWN_PROC } from '../../sandbox/sandbox.ts';
 
 /** A little less than the timeout of a test, so that the failure shows the program's output. */
 const PROGRAM_TIMEOUT_MS = 110_000;
@@ -19,7 +20,8 @@ export async function runInNamespace(program: string): Promise<Record<string, un
     '--pid',
     '--fork',
     '--kill-child',
-    '--mount-proc',
+    '--mount',
+    WITH_OWN_PROC,
     process.execPath,
     `${import.meta.dirname}/${program}`,
   ];

@@ -7,9 +7,8 @@ import { join, resolve } from 'node:path';
 import type { FromVrrp, InstanceReport, ToVrrp } from '../../../src/agent/vrrp/protocol/supervisor-messages.ts';
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import type { Config } from '../../../src/model/config/config.ts';
-import { withRealtimePriority } from '../../realtime.ts';
 import { waitUntil } from '../../wait.ts';
-import type { VrrpLan } from './lan.ts';
+import { HIGH_PRIORITY, type VrrpLan } from './lan.ts';
 
 const PROCESS = resolve(import.meta.dirname, '../../../dist/vrrp.mjs');
 const TWIN = resolve(import.meta.dirname, '../../../dist/native', process.arch, 'twin');
@@ -26,7 +25,6 @@ export class VrrpAgent {
   readonly #socketPath: string;
   readonly #handoverPath: string;
   readonly #configPath: string;
-  #instanceCount = 0;
   #child: ChildProcess | undefined;
   #socket: Socket | undefined;
   #report: Extract<FromVrrp, { type: 'report' }> | undefined;
@@ -41,7 +39,6 @@ export class VrrpAgent {
   }
 
   writeConfig(config: Config): void {
-    this.#instanceCount = config.instances?.length ?? 0;
     writeFileSync(this.#configPath, JSON.stringify({ generation: 1, hash: 'x', self: this.#host, config }));
   }
 
@@ -56,8 +53,7 @@ export class VrrpAgent {
     const state = ['--protections', at('hmac'), '--clocks', at('clocks')];
     const program = [process.execPath, ...VRRP_NODE_OPTIONS, PROCESS, ...files, ...state, ...extraArgs];
     const command = mode === 'alone' ? program : [TWIN, ...program, '--in-turn'];
-    // Use real-time scheduling like the unit, so that machine load does not distort timings.
-    const child = this.#lan.spawn(this.#host, withRealtimePriority(command, this.#instanceCount));
+    const child = this.#lan.spawn(this.#host, [...HIGH_PRIORITY, ...command]);
     child.stdout?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     child.stderr?.on('data', (text: Buffer) => this.lines.push(...text.toString().trimEnd().split('\n')));
     this.#child = child;
@@ -105,10 +101,7 @@ export class VrrpAgent {
 
   /** Lists the PIDs of the processes under `twin`, the active one first. A standby process has no listening socket. */
   listProcessIds(): readonly number[] {
-    const children = this.#lan
-      .exec(this.#host, 'pgrep', '-P', String(this.#child?.pid ?? 0))
-      .trim()
-      .split('\n');
+    const children = this.#lan.exec(this.#host, 'pgrep', '-P', String(this.#child?.pid)).trim().split('\n');
     const isActive = (pid: string): boolean => this.#lan.exec(this.#host, 'ss', '-xlpH').includes(`pid=${pid},`);
     return children.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a))).map(Number);
   }

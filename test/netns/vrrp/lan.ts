@@ -11,6 +11,9 @@ import { PacketCapture, VRRP_AND_ANNOUNCEMENTS } from './packet-capture.ts';
 /** The namespace that contains the bridges. */
 const LAN = 'lan';
 
+/** Keeps the machine's load from distorting a program's timing. Unlike real-time priority, it cannot starve others. */
+export const HIGH_PRIORITY = ['nice', '-n', '-20'];
+
 interface CaptureOptions {
   readonly host?: string;
   readonly on?: 'eth1' | 'eth2';

@@ -8,6 +8,7 @@ import { VrrpClient } from '../../../src/agent/failover/vrrp-client.ts';
 import { systemClock } from '../../../src/agent/kernel/clock.ts';
 import { VRRP_NODE_OPTIONS } from '../../../src/controller/host/desired/agent-units.ts';
 import { loadTopology } from '../../../src/model/config/load-topology.ts';
+import { signalProcess } from '../../signal-process.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../../dist/vrrp.mjs');
 const LINKS = [0, 1, 2, 3];
@@ -125,7 +126,7 @@ export class LargePair {
     for (const signal of ['SIGSTOP', 'SIGKILL'])
       for (const pid of pids)
         try {
-          process.kill(pid, signal);
+          signalProcess(pid, signal);
         } catch {
           // The process has already ended.
         }

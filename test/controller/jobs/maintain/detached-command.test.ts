@@ -43,7 +43,7 @@ describe('a detached command', () => {
     expect(start(command)).toBe('begun');
     await vi.waitUntil(() => look()?.output !== '', { timeout: 20_000 });
     expect(look()).toMatchObject({ status: null, isRunning: true, output: "it's begun\n", position: 11 });
-    expect([start(command), start('reboot')]).toEqual(['runs', `busy\n${command}`]);
+    expect([start(command), start('echo other')]).toEqual(['runs', `busy\n${command}`]);
     forget();
     writeFileSync(join(folder, 'go'), '');
     await ended();

@@ -9,6 +9,7 @@ import { LocalJobs } from '../../../../src/controller/jobs/maintain/local-jobs.t
 import type { WorkContext } from '../../../../src/controller/jobs/maintain/maintenance-task.ts';
 import { afterLocalJobs, createLocalWork } from '../../../../src/controller/jobs/maintain/run-local-command.ts';
 import { createOutput } from '../../../../src/controller/output/output.ts';
+import { signalGroup } from '../../../signal-process.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'lvsctl-local-'));
 const allEnded = Promise.withResolvers<void>();
@@ -141,7 +142,7 @@ describe('a local command', () => {
     await abandon(BLOCKING, ['a']);
     const [job] = jobs.find(['a']);
     if (job === undefined) throw new Error('no job');
-    process.kill(-job.pid, 'SIGKILL');
+    signalGroup(job.pid, 'SIGKILL');
     await expect.poll(() => existsSync(`/proc/${job.pid}`)).toBe(false);
     finish();
     expect((await createWork(BLOCKING).perform(['a'], context())).get('a')?.outcome).toBe('done');

@@ -12,7 +12,6 @@ import { findHandlerProblems } from '../../../../src/controller/commands/play/va
 import { DISK_FILES } from '../../../../src/controller/playbook/local-files.ts';
 import { parsePlaybook } from '../../../../src/controller/playbook/parse/parse-playbook.ts';
 import { formatProblem } from '../../../../src/model/config/validation-problem.ts';
-import { ensureHostPackages } from '../../../../vm-lab/host-packages.ts';
 import { host, playFile } from '../local-hosts.ts';
 import { type CaseFiles, HOST_VARS, runAnsible, type Trace, toTrace, withCaseFolder } from './run-ansible.ts';
 
@@ -77,7 +76,7 @@ function runLvsctl(files: CaseFiles, { extraVars, tags }: Case = {}): Promise<{ 
 
 const POSITION = /\.(?:yml|j2):\d+:\d+: /;
 
-describe.runIf(inject('soak'))('ansible-playbook', { timeout: 1_800_000 }, () => {
+describe.runIf(inject('soak'))('ansible-playbook', { tags: ['ansible-playbook'], timeout: 1_800_000 }, () => {
   const record = async <Value>(kind: keyof typeof recorded, results: Record<string, Value>): Promise<void> => {
     const merged = Object.entries(results).map(([key, value]) => [key, recorded[kind][key] ?? value]);
     const lines = merged.map(([key, value]) => `  ${JSON.stringify(key)}: ${JSON.stringify(value)}`);
@@ -85,18 +84,14 @@ describe.runIf(inject('soak'))('ansible-playbook', { timeout: 1_800_000 }, () =>
       writeFileSync(join(import.meta.dirname, `${kind}.json`), `{\n${lines.join(',\n')}\n}\n`);
     expect(results).toEqual(Object.fromEntries(merged));
   };
-  const install = () =>
-    ensureHostPackages({ update: () => {}, done: () => {} }, { 'ansible-playbook': 'ansible-core' });
 
   it('gives the recorded results for the templates', async () => {
-    await install();
     const { a: messages = [] } = await runAnsible(toTemplateCase(TEMPLATES), []);
     expect(messages).toHaveLength(TEMPLATES.length);
     await record('templates', Object.fromEntries(TEMPLATES.map((text, index) => [text, messages[index]])));
   });
 
   it('gives the recorded results for the playbooks', async () => {
-    await install();
     const results: Record<string, Trace> = {};
     for (const [name, example] of Object.entries(CASES)) {
       const args = [example.extraVars ? ['-e', example.extraVars] : [], example.tags ? ['--tags', example.tags] : []];

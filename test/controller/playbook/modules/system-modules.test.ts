@@ -51,9 +51,12 @@ it("sysctl keeps one line per key, in Ansible's format", () => {
 });
 
 it('package detects which packages are installed', { tags: ['apt-get'] }, () => {
-  expect(runModule('package', { name: ['dpkg', 'coreutils'] })).toEqual({ changed: false });
-  expect(runModule('package', { name: ['dpkg', 'no-such-package'] }, { check: true })).toEqual({ changed: true });
-  expect(runModule('package', { name: ['no-such-package'], state: 'absent' })).toEqual({ changed: false });
+  const entry = (name: string) => `Package: ${name}\nStatus: install ok installed\nArchitecture: all\nVersion: 1\n\n`;
+  writeFileSync(join(folder, 'status'), entry('first') + entry('second'));
+  const run = (args, check = false) => runModule('package', args, { check, environment: { DPKG_ADMINDIR: folder } });
+  expect(run({ name: ['first', 'second'] })).toEqual({ changed: false });
+  expect(run({ name: ['first', 'third'] }, true)).toEqual({ changed: true });
+  expect(run({ name: ['third'], state: 'absent' })).toEqual({ changed: false });
 });
 
 async function startServer(): Promise<string> {

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { withRealtimePriority } from '../realtime.ts';
+import { withRealtimePriority } from './priority.ts';
 
 function run([file, ...args]: string[]) {
   return execa(file, args, { timeout: 15_000 });
@@ -20,7 +20,10 @@ it.each([
   expect((await run(withRealtimePriority(['sh', '-c', 'chrt -p $$'], instances))).stdout).toContain(policy);
 });
 
-it('is the only place where tests ask for real-time priority', () => {
+it('is the only place where tests ask for real-time priority, apart from the test of the sandbox', () => {
   const asks = (file: string) => /chrt\W+(-[rf]\b|--rr|--fifo)/.test(readFileSync(file, 'utf8'));
-  expect(globSync('test/**/*.ts').filter(asks)).toEqual(['test/realtime.ts']);
+  expect(globSync('test/**/*.ts').filter(asks).sort()).toEqual([
+    'test/realtime/priority.ts',
+    'test/sandbox/sandbox.test.ts',
+  ]);
 });

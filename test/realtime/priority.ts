@@ -1,6 +1,6 @@
 /**
- * Starts programs at real-time priority for tests and benchmarks. Such a program runs before everything else, and some
- * kernels do not throttle it, so a busy one would freeze the machine.
+ * Starts programs at real-time priority, for the tests in this folder and for benchmarks. Such a program runs before
+ * everything else, and some kernels do not throttle it, so a busy one would freeze the machine.
  */
 import { readFileSync } from 'node:fs';
 

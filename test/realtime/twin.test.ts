@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { withRealtimePriority } from '../realtime.ts';
+import { signalProcess } from '../signal-process.ts';
+import { withRealtimePriority } from './priority.ts';
 
 const TWIN = resolve(import.meta.dirname, '../../dist/native', process.arch, 'twin');
 
@@ -89,9 +90,9 @@ describe('twin', () => {
     writeProgram('1');
     start();
     const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
-    const [first = 0] = workers(before);
+    const [first] = workers(before);
     const spare = before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid;
-    process.kill(first, 'SIGKILL');
+    signalProcess(first, 'SIGKILL');
     const after = await waitForLog((log) => count(log, 'active 1') === 2);
     expect(workers(after)).toEqual([first, spare]);
     // A new standby is started.
@@ -110,8 +111,8 @@ describe('twin', () => {
     writeProgram('1');
     start();
     const before = await waitForLog((log) => count(log, 'loaded 1') === 2 && count(log, 'active 1') === 1);
-    const [first = 0] = workers(before);
-    process.kill(before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid ?? 0, 'SIGKILL');
+    const [first] = workers(before);
+    signalProcess(before.find(({ pid, what }) => what === 'loaded 1' && pid !== first)?.pid, 'SIGKILL');
     const after = await waitForLog((log) => count(log, 'loaded 1') === 3);
     expect(workers(after)).toEqual([first]);
   });
