@@ -38,7 +38,7 @@ export function untilCallerEnds(command: readonly string[]): string[] {
  */
 export function inSandbox(command: readonly string[], { allowsRealtime = false } = {}): string[] {
   if (!canCreateSandbox()) return [...command];
-  const folders = [ROOT, getCacheFolder(), join(homedir(), '.local/state/lvsctl')].map((folder) => {
+  const folders = [ROOT, getCacheFolder(), homedir()].map((folder) => {
     mkdirSync(folder, { recursive: true });
     return realpathSync(folder);
   });

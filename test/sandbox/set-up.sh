@@ -1,9 +1,12 @@
 #!/bin/sh
-# set-up.sh CHECKOUT CACHE STATE COMMAND...: process 1 of the sandbox (sandbox.ts). Makes the machine's files read-only,
-# except CHECKOUT and CACHE, and runs the command. STATE, the folder of lvsctl's labs and runs, starts empty.
+# set-up.sh CHECKOUT CACHE HOME COMMAND...: process 1 of the sandbox (sandbox.ts). Makes the machine's files read-only,
+# except CHECKOUT and CACHE, and runs the command.
 set -eu
-checkout=$1 cache=$2 state=$3 here=$(dirname "$0")
+checkout=$1 cache=$2 home=$3 here=$(dirname "$0")
 shift 3
+# These programs must write below the home folder. Their folders start empty.
+states='.local/state/lvsctl .ansible .npm'
+for name in $states; do mkdir -p "$home/$name"; done
 # These folders can be below one that is about to be hidden.
 exec 7<"$checkout" 8<"$cache"
 resolver=$(realpath -m /etc/resolv.conf)
@@ -29,7 +32,7 @@ keep() { mount --no-canonicalize --mkdir --rbind "/proc/self/fd/$1" "$2" && moun
 keep 7 "$checkout"
 keep 8 "$cache"
 exec 7<&- 8<&-
-mount --mkdir -t tmpfs -o mode=700 sandbox "$state"
+for name in $states; do mount --mkdir -t tmpfs -o mode=700 sandbox "$home/$name"; done
 cd "$PWD"
 
 # A user namespace, such as a lab's, may mount a /proc only if a complete one exists. This one is covered at once.
@@ -37,7 +40,6 @@ mount --mkdir -t proc proc /run/hidden/proc
 mount -t tmpfs -o ro sandbox /run/hidden
 
 unset TMPDIR XDG_RUNTIME_DIR XDG_STATE_HOME SSH_AUTH_SOCK
-export npm_config_cache=/tmp/npm
 echo 1000 >/proc/self/oom_score_adj
 # This shell stays, to collect orphans. When it ends, the kernel kills every process of the sandbox.
 "$here/with-own-proc.sh" "$@"

@@ -8,6 +8,8 @@ import { execa } from 'execa';
 import { afterAll, expect, it, vi } from 'vitest';
 import { UNPACK_SCRIPT } from '../../src/controller/host/operations/release-archive.ts';
 import { buildRelease, packRelease } from '../../src/controller/release/build-agent-release.ts';
+import { writeFiles } from '../controller/inventory/write-files.ts';
+import { withMachineNetwork } from '../sandbox/sandbox.ts';
 import { unpackPackages } from '../unpack-packages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lvsctl-arm64-'));
@@ -15,6 +17,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 it.runIf(process.arch === 'x64')('the arm64 release starts and loads its addon', { timeout: 900_000 }, async () => {
   vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
+  // lvsctl starts npm itself, so this one takes its place in PATH.
+  const npm = withMachineNetwork('npm', ['"$@"']).flat().join(' ');
+  const bin = writeFiles(folder, { npm: `#!/bin/sh\nPATH=\${PATH#*:} exec ${npm}\n` });
+  vi.stubEnv('PATH', `${bin}:${process.env['PATH']}`);
   const archive = await packRelease(await buildRelease('arm64'), true);
   await execa('sh', ['-c', UNPACK_SCRIPT, archive.path, folder]);
   await execa('sha256sum', ['-c', '--quiet', 'manifest'], { cwd: folder });
