@@ -36,6 +36,8 @@ it.each([
     await expect.poll(() => findVipOwners(lab(), VIP), SOON).toEqual([backup]);
     await expectServed();
     expect(await listAlarms()).toContainEqual(expect.stringMatching(new RegExp(`^${master}: ${text.source}`)));
+    await sh(lab(), master, repair);
+    await expect.poll(listAlarms, SOON).toEqual([]);
   },
 );
 
