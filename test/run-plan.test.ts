@@ -2,10 +2,10 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from './bench/benchmarks.ts';
-import { estimateRunSeconds, parseRequest, planRun } from './run-plan.ts';
-import { hasTag, listImageSettings, listSoakFiles, SOAK_ONLY, STORY } from './soak/files.ts';
+import { estimateRunSeconds, listAllFiles, parseRequest, planRun } from './run-plan.ts';
+import { hasTag, listImageSettings, SOAK_ONLY, STORY } from './soak/files.ts';
 
-const KNOWN = listSoakFiles('.');
+const KNOWN = listAllFiles('.');
 const LAB_FILES = globSync('test/lab/*.test.ts');
 const TRAITS = { isAlone: (file) => hasTag('.', file, 'alone'), estimateSeconds: (file) => file.length };
 const plan = (...words: string[]) => planRun(parseRequest(words, KNOWN), TRAITS);
@@ -29,12 +29,13 @@ it('runs lab files side by side, the longest first, and then those that need the
   expect(estimateRunSeconds(stages, { estimateSeconds: () => 10 })).toBe(40);
 });
 
-it('a lab file that reads the manual says so, and one that emulates a processor runs alone', () => {
+it('a lab file that reads the manual says so, and one with QEMU or databases runs alone', () => {
   const readsManual = (file) => /^import .*(docs\/|recipes\/steps|install-lvsctl)/m.test(readFileSync(file, 'utf8'));
   expect(LAB_FILES.filter(readsManual)).toEqual(LAB_FILES.filter((file) => hasTag('.', file, 'manual')));
-  const emulated = LAB_FILES.filter((file) => listImageSettings('.', file)[0].backend === 'qemu');
-  expect(emulated).toContain('test/lab/selinux.test.ts');
-  expect(emulated.filter((file) => !TRAITS.isAlone(file))).toEqual([]);
+  const isBusy = ({ backend, hasDatabases }) => backend === 'qemu' || hasDatabases;
+  const busy = LAB_FILES.filter((file) => listImageSettings('.', file).some(isBusy));
+  expect(busy).toEqual(expect.arrayContaining(['test/lab/selinux.test.ts', 'test/lab/redis.test.ts']));
+  expect(busy.filter((file) => !TRAITS.isAlone(file))).toEqual([]);
 });
 
 it('a lab file applies each example topology except full.yaml', () => {

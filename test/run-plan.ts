@@ -1,4 +1,6 @@
 /** Decides from the command line what run.ts runs, and what may run side by side. */
+import { globSync } from 'node:fs';
+import { BENCHMARKS } from './bench/benchmarks.ts';
 import { getStep, isTestFile, STORY } from './soak/files.ts';
 
 export interface Job {
@@ -34,6 +36,11 @@ const LANES = [
   ['lab', 'netns', 'realtime'],
   [...STATIC_CHECKS, 'unit', 'scenarios'],
 ];
+
+export function listAllFiles(root: string): string[] {
+  const benchmarks = Object.keys(BENCHMARKS).map((name) => `benchmarks/${name}`);
+  return [...globSync('test/**/*.test.{ts,tsx}', { cwd: root }).sort(), ...benchmarks];
+}
 
 /**
  * @param words - the arguments, with paths relative to the repository
@@ -85,7 +92,6 @@ function estimateJob({ files }: Job, { estimateSeconds }: FileTraits): number {
   return files.reduce((total, file) => total + estimateSeconds(file), 0);
 }
 
-/** The quick files of one job overlap, so their share is somewhat too high. */
 export function estimateRunSeconds(stages: readonly Stage[], traits: FileTraits): number {
   const estimateStage = (lanes: Stage) => {
     const ends = [0, 0];

@@ -4,18 +4,18 @@
  * What this machine cannot run is left out and listed. That fails the run only with LVSCTL_TEST_STRICT=1.
  */
 import { basename, relative } from 'node:path';
-import { estimateRunSeconds, type Job, parseRequest, planRun, type Stage } from './run-plan.ts';
+import { estimateRunSeconds, type Job, listAllFiles, parseRequest, planRun, type Stage } from './run-plan.ts';
 import { runStep } from './run-steps.ts';
-import { getStep, hasTag, isTestFile, listSoakFiles } from './soak/files.ts';
+import { getStep, hasTag, isTestFile } from './soak/files.ts';
 import { formatResults, SoakResults } from './soak/results.ts';
 import { addSummaries, formatCounts, formatLeftOut, formatLists, hasPassed, type Summary } from './summary.ts';
 
 const ROOT = process.cwd();
 /** The seconds that a file of each step adds to a run, until it has been timed on this machine. */
-const USUAL_SECONDS = { unit: 2, scenarios: 10, netns: 10, realtime: 10, lab: 240, benchmarks: 60 };
+const USUAL_SECONDS = { unit: 2, scenarios: 25, netns: 10, realtime: 10, lab: 420, benchmarks: 60 };
 
 const words = process.argv.slice(2).map((word) => (isTestFile(word) ? relative('.', word) : word));
-const request = parseRequest(words, listSoakFiles(ROOT));
+const request = parseRequest(words, listAllFiles(ROOT));
 if ('errors' in request) {
   console.error(request.errors.join('\n'));
   process.exit(5);

@@ -70,6 +70,8 @@ const projects = {
     include: ['test/lab/*.test.ts'],
     testTimeout: 300_000,
     hookTimeout: 300_000,
+    // a lab file takes minutes to repeat, so its errors show whole values
+    chaiConfig: { truncateThreshold: 2_000 },
     fileParallelism: false,
   },
 };

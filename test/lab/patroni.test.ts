@@ -1,4 +1,5 @@
 /** Tests Debian's Patroni, etcd and PostgreSQL under systemd, behind services, and with the VIP on their own hosts. */
+// @module-tag alone
 import { beforeAll, describe, expect, it } from 'vitest';
 import { tryRun } from '../../vm-lab/exec.ts';
 import { eventually } from '../wait.ts';

@@ -3,6 +3,7 @@
  * Throughout, requests succeed and only one director has the VIP and answers ARP for it, even if lvsctl is killed
  * between the two directors.
  */
+// @module-tag alone
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -3,6 +3,7 @@
  * except that nginx plays the Kubernetes API server, socat plays the QUIC, mail and syslog servers, and a small program
  * plays the cloud provider.
  */
+// @module-tag alone
 // @module-tag manual
 // @module-tag dig
 import { join } from 'node:path';

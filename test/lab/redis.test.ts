@@ -1,4 +1,5 @@
 /** Tests a role check and `on_fail: reset` with Debian's Redis, beside HAProxy with the same check timing. */
+// @module-tag alone
 
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -54,7 +54,10 @@ it('a killed soak leaves no process, and then repeats only what has not passed',
   expect(takeRuns()).toEqual(['fails', 'hangs', 'passes', 'strays']);
 
   writeFileSync(join(cwd, '.cache/repaired'), '');
-  expect(await soak('unit')).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/\n4 passed, 0 failed.*$/) });
+  expect(await soak('unit')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('Files: 4 passed, 0 not run'),
+  });
   expect(takeRuns()).toEqual(['fails', 'hangs', 'strays']);
   expect((await soak('unit')).exitCode).toBe(0);
   expect(takeRuns()).toEqual([]);

@@ -1,8 +1,7 @@
-/** The files that the soak runs, and what each of them needs. A benchmark counts as the file `benchmarks/NAME`. */
-import { globSync, readFileSync } from 'node:fs';
+/** What the soak needs to know about a test file. A benchmark counts as the file `benchmarks/NAME`. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_SETTINGS, type LabSettings } from '../../vm-lab/lab-settings.ts';
-import { BENCHMARKS } from '../bench/benchmarks.ts';
 
 /** The only lab file of `npm test`. */
 export const STORY = 'test/lab/story.test.ts';
@@ -45,11 +44,6 @@ export const isTestFile = (word: string) => /\.test\.tsx?$/.test(word);
 
 export function getStep(name: string): string {
   return /^(?:test\/)?(scenarios|netns|realtime|lab|benchmarks)\//.exec(name)?.[1] ?? 'unit';
-}
-
-export function listSoakFiles(root: string): string[] {
-  const benchmarks = Object.keys(BENCHMARKS).map((name) => `benchmarks/${name}`);
-  return [...globSync('test/**/*.test.{ts,tsx}', { cwd: root }).sort(), ...benchmarks];
 }
 
 export function hasTag(root: string, name: string, tag: 'alone' | 'manual'): boolean {
