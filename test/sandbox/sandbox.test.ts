@@ -54,7 +54,8 @@ it('lets no signal out', async () => {
 });
 
 it('kills a process that works at real-time priority', async () => {
-  const { stdout } = await start(`chrt --rr 1 sh -c 'for i in $(seq 200000); do :; done'; echo $?`);
+  // The kernel notices it after a few ticks without a sleep. The loop would need about a second.
+  const { stdout } = await start(`chrt --rr 1 sh -c 'i=0; while [ $i -lt 1000000 ]; do i=$((i + 1)); done'; echo $?`);
   // A machine that grants no real-time priority makes chrt fail with 1.
   expect(['137', '1']).toContain(stdout);
 });
