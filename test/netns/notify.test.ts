@@ -11,7 +11,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { configuration, instance } from '../agent/vrrp/protocol/config-fixtures.ts';
 import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
-import { VrrpLan } from './vrrp/lan.ts';
+import { START_TIMEOUT_MS, VrrpLan } from './vrrp/lan.ts';
 
 const AGENT = resolve(import.meta.dirname, '../../dist/agent.mjs');
 const VIP = '10.9.0.100';
@@ -50,7 +50,11 @@ class Director {
   /** Starts the supervisor first, so that it also sees the first transition. */
   async start(): Promise<this> {
     this.startSupervisor();
-    await waitUntil(`the supervisor of ${this.#host} listens`, () => existsSync(join(this.#folder, 'control.sock')));
+    await waitUntil(
+      `the supervisor of ${this.#host} listens`,
+      () => existsSync(join(this.#folder, 'control.sock')),
+      START_TIMEOUT_MS,
+    );
     await this.vrrp.start().connect();
     return this;
   }

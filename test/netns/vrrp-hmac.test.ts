@@ -16,7 +16,7 @@ import { retryBecause } from '../retry.ts';
 import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
 import type { CapturedAdvert } from './vrrp/frames.ts';
-import { VrrpLan } from './vrrp/lan.ts';
+import { START_TIMEOUT_MS, VrrpLan } from './vrrp/lan.ts';
 import type { PacketCapture } from './vrrp/packet-capture.ts';
 
 const [A, B, VIP] = ['10.9.0.1', '10.9.0.2', '10.9.0.100'];
@@ -221,6 +221,7 @@ class Director {
     await waitUntil(
       () => `the supervisor of ${this.#host} is linked; ${this.vrrp.lines}`,
       () => this.vrrp.lines.some((line) => line.includes('the VRRP process is responding')),
+      START_TIMEOUT_MS,
     );
     return this;
   }

@@ -13,7 +13,7 @@ import { loadTopology } from '../../src/model/config/load-topology.ts';
 import { type AgentState, agentState } from '../../src/model/status/agent-state.ts';
 import { waitUntil } from '../wait.ts';
 import { VrrpAgent } from './vrrp/agent.ts';
-import { VrrpLan } from './vrrp/lan.ts';
+import { START_TIMEOUT_MS, VrrpLan } from './vrrp/lan.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const VIP = '10.9.0.100';
@@ -66,6 +66,7 @@ class Director {
     await waitUntil(
       () => `the agent of ${this.host} answers; output: ${this.lines.join('')}`,
       () => existsSync(paths.socket),
+      START_TIMEOUT_MS,
     );
   }
 

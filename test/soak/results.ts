@@ -35,14 +35,15 @@ export class SoakResults {
     return { name, state: toState(summary), seconds, summary };
   }
 
-  /** Keeps nothing if the source of the file has changed since the start. */
-  save(name: string, summary: Summary, seconds: number): void {
+  /** Keeps nothing, and returns false, if the source of the file has changed since the start. */
+  save(name: string, summary: Summary, seconds: number): boolean {
     const source = this.#sourceOf(name);
-    if (readSource(this.#root)(name) !== source) return;
+    if (readSource(this.#root)(name) !== source) return false;
     const temporary = `${this.#getPath(name)}.${process.pid}`;
     mkdirSync(this.#folder, { recursive: true });
     writeFileSync(temporary, JSON.stringify({ source, seconds, summary }), { flush: true });
     renameSync(temporary, this.#getPath(name));
+    return true;
   }
 
   #getPath(name: string): string {
