@@ -1,6 +1,6 @@
 /** Runs the load generator in the client namespace and collects its reports. */
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -147,6 +147,13 @@ function buildTarget(url: string, from: string | undefined, ports: SourceOptions
   };
 }
 
+const generators = new Set<ChildProcess>();
+
+/** Ends all traffic that this process has started. */
+export function stopAllTraffic(): void {
+  for (const child of generators) child.stdin.end();
+}
+
 /** Starts the load generator. The generator exits when its stdin closes, so it never outlives this process. */
 function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Report> {
   // Raise the generator's priority so that system load does not distort its timing. Only root may do this.
@@ -159,6 +166,7 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
     JSON.stringify(plan),
   ];
   const child = spawn(file, args, { stdio: ['pipe', 'pipe', 'pipe'] });
+  generators.add(child);
   let latest: Report | undefined;
   const recorded: Record<string, (Times & { cause: string })[]> = { failure: [], delay: [] };
   const { failure: failures = [], delay: delays = [] } = recorded;
@@ -182,6 +190,7 @@ function startLoad<Report extends object>(lab: Lab, plan: object): Traffic<Repor
   child.stdin.on('error', () => {});
   child.on('close', (code) => {
     ended = true;
+    generators.delete(child);
     reject(new LabError(`the load generator exited with code ${code} and no report: ${stderr.trim()}`));
     for (const watcher of watchers) watcher();
   });

@@ -6,6 +6,7 @@ import { getLabPaths } from '../../vm-lab/lab-paths.ts';
 import { DEFAULT_SETTINGS, type LabSettings } from '../../vm-lab/lab-settings.ts';
 import { startLab, stopLab } from '../../vm-lab/lifecycle.ts';
 import { type Lab, openLab } from '../../vm-lab/open-running-lab.ts';
+import { stopAllTraffic } from '../../vm-lab/traffic.ts';
 
 /** Each sandbox has its own folder of labs, so concurrent runs can use the same name. */
 export const TEST_LAB = 'test';
@@ -35,7 +36,9 @@ export function labForTests({ machines: selected, ...chosen }: LabOptions = {}):
     lab = await openLab(TEST_LAB);
   }, BOOT_TIMEOUT_MS[settings.backend]);
   afterAll(() => stopLab(place));
-  afterEach(async () => {
+  afterEach(async ({ task }) => {
+    // The connections of a failed test would keep the drains of the next tests from ending.
+    if (task.result?.state === 'fail') stopAllTraffic();
     await heal(current());
     await Promise.all(machines.map((machine) => powerOn(current(), machine)));
   });
