@@ -26,7 +26,8 @@ const seedLine = `seed ${seed} (set LVSCTL_TEST_SEED=${seed} to repeat this run)
 const soak = request.isSoak ? new SoakResults(ROOT) : null;
 const isSlow = (name: string) => ['lab', 'benchmarks'].includes(getStep(name));
 const traits = {
-  isAlone: (file: string) => hasTag(ROOT, file, 'alone'),
+  // The load of the other lab may have caused a failure.
+  isAlone: (file: string) => hasTag(ROOT, file, 'alone') || soak?.read(file).state === 'failed',
   estimateSeconds: (file: string) => (isSlow(file) && soak?.read(file).seconds) || USUAL_SECONDS[getStep(file)],
 };
 const isPassed = (file: string) => soak?.read(file).state === 'passed';

@@ -60,7 +60,6 @@ it('every realserver serves after a change to NAT and back, while old connection
 });
 
 it('plan names a file that turns off ip_forward, and status raises an alarm when it has', async () => {
-  // An earlier file in this lab may have moved the VIP.
   const [master] = await findVipOwners(lab(), VIP);
   await sh(lab(), master, "echo 'net.ipv4.ip_forward = 0' >>/etc/sysctl.conf");
   try {

@@ -9,7 +9,6 @@ import { findVipOwners, lvsctl, sendRequests, sh, topologyPath } from './cluster
 import { labForTests } from './lab-for-tests.ts';
 import { startLvsctl } from './lvsctl-process.ts';
 
-/** No earlier file in this lab may configure web3. */
 const lab = labForTests();
 const FOLDER = resolve(import.meta.dirname, '../../playbooks');
 const VIP = '10.77.1.100';

@@ -1,4 +1,5 @@
 /** What apply and destroy do to BIRD and to the firewall of hardened directors, and what they refuse. */
+// @module-tag alone
 import { beforeAll, expect, it } from 'vitest';
 import { askRouter, reconfigureRouter } from '../../vm-lab/bgp-router.ts';
 import { eventually } from '../wait.ts';

@@ -1,4 +1,5 @@
 /** Directors leave and join an announcement under load: withdraw, announce, maintain and apply. */
+// @module-tag alone
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { askRouter, loadRouterConfig, reconfigureRouter } from '../../vm-lab/bgp-router.ts';
 import { powerOff, powerOn } from '../../vm-lab/faults.ts';

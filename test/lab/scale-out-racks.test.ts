@@ -2,6 +2,7 @@
  * A network with one AS per rack. The client is the spine, and web2 and web3 are the routers of the racks A and B. The
  * active directors are in rack A, and the standby lb3 is in rack B.
  */
+// @module-tag alone
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { loadRouterConfig } from '../../vm-lab/bgp-router.ts';

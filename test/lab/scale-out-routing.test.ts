@@ -1,4 +1,5 @@
 /** What doctor says about broken sessions, and whether the exported lines work in Debian's FRR and BIRD. */
+// @module-tag alone
 import { beforeAll, expect, it } from 'vitest';
 import { askRouter, loadRouterConfig, reconfigureRouter } from '../../vm-lab/bgp-router.ts';
 import { eventually } from '../wait.ts';

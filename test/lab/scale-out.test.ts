@@ -1,4 +1,5 @@
 /** Three active directors behind a real BIRD router: traffic, faults of the agent, and changes of the realservers. */
+// @module-tag alone
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';

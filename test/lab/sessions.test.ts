@@ -1,4 +1,5 @@
 /** Persistent clients, source NAT, a network without multicast and a pair of routers, in a failover and a power loss. */
+// @module-tag alone
 
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
