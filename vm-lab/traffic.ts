@@ -151,7 +151,7 @@ const generators = new Set<ChildProcess>();
 
 /** Ends all traffic that this process has started. */
 export function stopAllTraffic(): void {
-  for (const child of generators) child.stdin.end();
+  for (const child of generators) child.stdin?.end();
 }
 
 /** Starts the load generator. The generator exits when its stdin closes, so it never outlives this process. */
