@@ -53,7 +53,10 @@ const STEPS: Readonly<Record<string, (job: Job, context: StepContext) => Promise
 
 export async function runStep(job: Job, context: StepContext): Promise<Summary> {
   const reason = job.step in STEP_NEEDS ? explainUnmet(await findUnmetNeeds(), STEP_NEEDS[job.step]) : null;
-  return reason === null ? STEPS[job.step](job, context) : leaveOut(`the step ${job.step}`, reason);
+  if (reason === null) return STEPS[job.step](job, context);
+  const summary = leaveOut(`the step ${job.step}`, reason);
+  for (const file of job.files) context.onResult(file, summary, 0);
+  return summary;
 }
 
 /** Returns the message and the hints of the LabError with which `work` fails, or null. */

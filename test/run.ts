@@ -45,10 +45,7 @@ function formatTime(name: string, startMs: number): string {
   return `${name.padEnd(10)} ${((performance.now() - startMs) / 1000).toFixed(0).padStart(4)} s`;
 }
 
-let hasLostResults = false;
-function onResult(name: string, summary: Summary, seconds: number): void {
-  if (soak?.save(name, summary, seconds) === false) hasLostResults = true;
-}
+const onResult = (name: string, summary: Summary, seconds: number) => soak?.save(name, summary, seconds);
 
 const results = [];
 async function runJob(job: Job): Promise<void> {
@@ -87,14 +84,16 @@ async function run(): Promise<void> {
   const total = addSummaries([...earlier, ...results.map(({ summary }) => summary)]);
   const lists = [...formatLeftOut(total), ...formatLists(total)];
   if (isStrict && total.leftOut.length > 0) lists.push('The run fails, because required steps or tests were left out.');
-  if (hasLostResults) lists.push('Some results do not count, because the source has changed.');
+  const hasGaps = request.files.some((file) => soak?.read(file).state === 'not run');
+  if (hasGaps && total.failed.length === 0)
+    lists.push('Some files have no result: the source has changed, or no project of vitest includes them.');
   const times = [
     ...results.map(({ line }) => line),
     formatTime('whole run', 0),
     ...(soak ? formatSoak().slice(-2) : []),
   ];
   console.log(['', ...lists, '', seedLine, ...times, '', formatCounts(total)].join('\n'));
-  process.exitCode = hasPassed(total, isStrict) && !hasLostResults ? 0 : 1;
+  process.exitCode = hasPassed(total, isStrict) && !hasGaps ? 0 : 1;
 }
 
 if (request.isStatus) console.log(formatSoak().join('\n'));

@@ -61,4 +61,12 @@ it('a killed soak leaves no process, and then repeats only what has not passed',
   expect(takeRuns()).toEqual(['fails', 'hangs', 'strays']);
   expect((await soak('unit')).exitCode).toBe(0);
   expect(takeRuns()).toEqual([]);
+
+  const edits =
+    "import { writeFileSync as w } from 'node:fs'; import { it } from 'vitest'; it('x', () => w('new', ''));";
+  writeFileSync(join(cwd, 'test/edits.test.ts'), edits);
+  expect(await soak('test/edits.test.ts')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/Failed: none\nSome files have no result/),
+  });
 });

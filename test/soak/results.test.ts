@@ -58,7 +58,7 @@ it('keeps no result of a file whose source has changed during the run', () => {
   const { write, open } = createCheckout();
   const results = open();
   write({ 'src/a.ts': '22' });
-  expect(results.save(LAB, PASSED, 5)).toBe(false);
+  results.save(LAB, PASSED, 5);
   expect([results.read(LAB).state, open().read(LAB).state]).toEqual(['not run', 'not run']);
 });
 

@@ -35,15 +35,14 @@ export class SoakResults {
     return { name, state: toState(summary), seconds, summary };
   }
 
-  /** Keeps nothing, and returns false, if the source of the file has changed since the start. */
-  save(name: string, summary: Summary, seconds: number): boolean {
+  /** Keeps nothing if the source of the file has changed since the start. */
+  save(name: string, summary: Summary, seconds: number): void {
     const source = this.#sourceOf(name);
-    if (readSource(this.#root)(name) !== source) return false;
+    if (readSource(this.#root)(name) !== source) return;
     const temporary = `${this.#getPath(name)}.${process.pid}`;
     mkdirSync(this.#folder, { recursive: true });
     writeFileSync(temporary, JSON.stringify({ source, seconds, summary }), { flush: true });
     renameSync(temporary, this.#getPath(name));
-    return true;
   }
 
   #getPath(name: string): string {

@@ -14,7 +14,7 @@ const LAN = 'lan';
 /** Keeps the machine's load from distorting a program's timing. Unlike real-time priority, it cannot starve others. */
 export const HIGH_PRIORITY = ['nice', '-n', '-20'];
 
-/** A supervisor needs two seconds of processor time to start from source, while a dozen other processes are busy. */
+/** The start of a supervisor takes up to two seconds of processor time, which it shares with the other tests. */
 export const START_TIMEOUT_MS = 60_000;
 
 interface CaptureOptions {
