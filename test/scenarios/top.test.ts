@@ -113,7 +113,12 @@ describe('lvsctl top', { tags: ['hosts'], timeout: 400_000 }, () => {
     await terminal.press('U', 'Right', 'Enter');
     for (const { agent } of both) await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING);
     await expectScreen(/web1 +● up/);
-    await terminal.press('W', '7', 'Enter', 'Right', 'Enter');
+    // The row shows one director, but the dialog refuses as long as the last report of any director has the drain.
+    await terminal.press('8');
+    await expectScreen(/no blocks, manual weights or drains/);
+    await terminal.press('1', 'W', '7', 'Enter');
+    await expectScreen(/weight of web1 to 7[\s\S]*\[▶ Cancel\] .*Set weight 7/);
+    await terminal.press('Right', 'Enter');
     for (const { agent } of both)
       await expect.poll(() => agent.weights(), POLL_OPTIONS).toBe(SERVING.replace('1 ', '7 '));
     await terminal.press('8');
