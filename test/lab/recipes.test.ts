@@ -303,7 +303,7 @@ setTimeout(() => { console.log(ended); process.exit(); }, Number(process.argv[1]
       for (const host of PAIR) await sh(recipe.lab(), host, 'systemctl restart lvs-agent');
       await eventually(diagnose, ({ exitCode }) => exitCode === 0, 60_000);
       const [before, load] = [await countMoves(), overload(100_000)];
-      const { exitCode } = await eventually(diagnose, ({ all }) => /follows\s+the\s+role/.test(all), 90_000);
+      const { exitCode } = await eventually(diagnose, ({ all }) => /follows\s+the\s+VIPs/.test(all), 90_000);
       // Each move ends all 24 connections.
       expect([exitCode, (await countMoves()) - before, await load]).toEqual([2, 2, 48]);
     });
