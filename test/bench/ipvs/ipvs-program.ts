@@ -21,7 +21,7 @@ import { getSubjectPath, isEarlierRelease } from '../subject-path.ts';
 import type { AgentResults, BigService, IpvsRound, Timing } from './results.ts';
 
 const { buildDesiredTable } = await import(
-  getSubjectPath('src/agent/table/desired-table.ts', 'src/agent/ipvs/table/desired-table.ts')
+  getSubjectPath('src/model/table/desired-table.ts', 'src/agent/ipvs/table/desired-table.ts')
 );
 const { TableReconciler } = await import(getSubjectPath('src/agent/ipvs/table-reconciler.ts'));
 const { openIpvs } = await import(getSubjectPath('src/agent/kernel/netlink-ipvs.ts'));
