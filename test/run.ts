@@ -12,7 +12,7 @@ import { addSummaries, formatCounts, formatLeftOut, formatLists, hasPassed, type
 
 const ROOT = process.cwd();
 /** The seconds that a file of each step adds to a run, until it has been timed on this machine. */
-const USUAL_SECONDS = { unit: 2, scenarios: 25, netns: 10, realtime: 10, lab: 420, benchmarks: 60 };
+const USUAL_SECONDS = { unit: 2, scenarios: 25, netns: 10, realtime: 10, lab: 700, benchmarks: 150 };
 
 const words = process.argv.slice(2).map((word) => (isTestFile(word) ? relative('.', word) : word));
 const request = parseRequest(words, listAllFiles(ROOT));
